@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { EMPTY_VECTOR } from '../replica/version-vector.ts';
-import { CALM_MS, DEBOUNCE_MS, Rounds } from './rounds.ts';
+import { BURST, CALM_MS, DEBOUNCE_MS, Rounds } from './rounds.ts';
 
 const PEERS = ['b', 'c', 'd', 'e'];
 
@@ -157,34 +157,31 @@ test('after a write only those are asked that seem to lack something', () => {
   assert.equal([...schedule.due(10 + DEBOUNCE_MS, vector)].sort(), ['c', 'd', 'e']);
 });
 
-test('writes in a row are told no more often than the network likes', () => {
-  const schedule = rounds();
+/** How long each write waits until `b` is told of it; the next one comes so long after that. */
+function waitsAfter(pausesMs: readonly number[]): number[] {
+  const schedule = new Rounds({ peers: ['b'], intervalMs: 3_600_000, fanOut: 0 }, 1);
   schedule.due(0, EMPTY_VECTOR);
-  schedule.hurry(10);
-  schedule.due(10 + DEBOUNCE_MS, EMPTY_VECTOR);
-  schedule.hurry(11 + DEBOUNCE_MS);
-  assert.is(schedule.nextMonoMs, 10 + DEBOUNCE_MS + CALM_MS);
+  schedule.answered('b', 0);
+  let monoMs = 0;
+  return pausesMs.map((pauseMs, index) => {
+    const [writtenMs, vector] = [monoMs + pauseMs, new Map([['a.1', index + 1]])];
+    schedule.hurry(writtenMs);
+    monoMs = schedule.nextMonoMs;
+    assert.equal(schedule.due(monoMs, vector), ['b']);
+    schedule.answered('b', monoMs);
+    schedule.heard('b', monoMs, vector);
+    return monoMs - writtenMs;
+  });
+}
+
+test('a few writes in a row are each told at once', () => {
+  assert.equal(waitsAfter([1, 1, 50, 1]), Array(4).fill(DEBOUNCE_MS));
 });
 
-test('under steady load only those are told that do not keep up by themselves', () => {
-  const schedule = rounds(0, ['b', 'c']);
-  const [first, second] = [new Map([['a.1', 5]]), new Map([['a.1', 6]])];
-  schedule.due(0, EMPTY_VECTOR);
-  for (const peer of ['b', 'c']) schedule.answered(peer, 1);
-  schedule.hurry(10);
-  let atMonoMs = schedule.nextMonoMs;
-  assert.equal([...schedule.due(atMonoMs, first)].sort(), ['b', 'c'], 'the first write at once');
-  for (const peer of ['b', 'c']) schedule.answered(peer, atMonoMs);
-  schedule.heard('b', atMonoMs, first);
-  schedule.heard('c', atMonoMs, first);
-  schedule.hurry(atMonoMs);
-  atMonoMs = schedule.nextMonoMs;
-  assert.equal(schedule.due(atMonoMs, second), [], 'they have what was there the last time');
-  schedule.heard('b', atMonoMs, second);
-  assert.is(schedule.nextMonoMs, atMonoMs + CALM_MS, 'it is looked again without a write');
-  atMonoMs = schedule.nextMonoMs;
-  assert.equal(schedule.due(atMonoMs, second), ['c']);
-  assert.ok(schedule.nextMonoMs > atMonoMs + CALM_MS, 'and not for ever');
+test('under steady load peers are told at a calm pace, and at once again after a pause', () => {
+  const waits = waitsAfter([...Array(20).fill(0), CALM_MS]);
+  assert.is(waits.pop(), DEBOUNCE_MS);
+  assert.equal(new Set(waits.slice(BURST + 2)), new Set([CALM_MS]));
 });
 
 test('a write that is to be told when a round begins is not forgotten', () => {

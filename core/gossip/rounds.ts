@@ -6,7 +6,7 @@
 // rotation. Never here: what is asked.
 
 import { assert } from '../lib/assert.ts';
-import { coversAll, EMPTY_VECTOR, type VersionVector } from '../replica/version-vector.ts';
+import { coversAll, type VersionVector } from '../replica/version-vector.ts';
 
 export interface RoundOptions {
   readonly peers: readonly string[];
@@ -17,11 +17,10 @@ export interface RoundOptions {
 
 /** How long after a write peers are told of it: long enough to gather what comes together. */
 export const DEBOUNCE_MS = 20;
-/**
- * Under steady load it is looked this often who lacks what was there the last time: whoever asks
- * about nonces keeps up by that, and need not be told.
- */
-export const CALM_MS = 150;
+/** Under steady load they are told this often, which leaves time for all to have it within 300 ms. */
+export const CALM_MS = 225;
+/** So many times they may be told ahead of that pace: the writes of one order are no load yet. */
+export const BURST = 4;
 /** For how long a peer that did not answer is left alone; each time that it fails again, twice as long. */
 const FIRST_PAUSE_MS = 250;
 /** Intervals of that at most. */
@@ -67,11 +66,8 @@ export class Rounds {
   #random: number;
   #nextMonoMs = 0;
   #hurriedMonoMs = Number.POSITIVE_INFINITY;
-  #lastHurryMonoMs = Number.NEGATIVE_INFINITY;
-  /** Writes come faster than it is looked who lacks them. */
-  #isSteady = false;
-  /** What this node had seen then. */
-  #lastVector: VersionVector = EMPTY_VECTOR;
+  /** When the next telling would be due, had all before it kept the pace. */
+  #pacedMonoMs = 0;
 
   /** `seed`: any 32 bits, so that nodes do not march in step. */
   constructor(options: RoundOptions, seed: number) {
@@ -205,7 +201,6 @@ export class Rounds {
     if (!peer.isBehind) return;
     // It was to be told while this ask was under way, and has waited for long enough.
     this.#hurriedMonoMs = Math.min(this.#hurriedMonoMs, monoMs + DEBOUNCE_MS);
-    this.#isSteady = false;
   }
 
   /**
@@ -226,26 +221,17 @@ export class Rounds {
 
   /** Something was written here: peers should hear of it soon. */
   hurry(monoMs: number): void {
-    const soonMonoMs = Math.max(monoMs + DEBOUNCE_MS, this.#lastHurryMonoMs + CALM_MS);
-    if (soonMonoMs >= this.#hurriedMonoMs) return;
-    this.#hurriedMonoMs = soonMonoMs;
-    this.#isSteady = soonMonoMs > monoMs + DEBOUNCE_MS;
+    const soonMonoMs = Math.max(monoMs + DEBOUNCE_MS, this.#pacedMonoMs - BURST * CALM_MS);
+    this.#hurriedMonoMs = Math.min(this.#hurriedMonoMs, soonMonoMs);
   }
 
-  /**
-   * Who is to be told of what was written; under steady load, of what was written before it was last
-   * looked, and then it is looked once more.
-   */
+  /** Who is to be told of what was written. */
   #behind(monoMs: number, vector: VersionVector): readonly string[] {
-    const told = this.#isSteady ? this.#lastVector : vector;
-    this.#lastHurryMonoMs = monoMs;
-    this.#lastVector = vector;
-    const names = this.#shuffled();
-    const isLooking =
-      !coversAll(told, vector) && !names.every((name) => this.#covers(name, vector));
-    this.#hurriedMonoMs = isLooking ? monoMs + CALM_MS : Number.POSITIVE_INFINITY;
-    this.#isSteady = isLooking;
-    return names.filter((name) => !this.#covers(name, told));
+    this.#hurriedMonoMs = Number.POSITIVE_INFINITY;
+    // One that was made up for after a slow answer puts off the next by no more than any other.
+    const latestMonoMs = monoMs + BURST * CALM_MS;
+    this.#pacedMonoMs = Math.min(Math.max(this.#pacedMonoMs, monoMs), latestMonoMs) + CALM_MS;
+    return this.#shuffled().filter((name) => !this.#covers(name, vector));
   }
 
   #covers(name: string, vector: VersionVector): boolean {
