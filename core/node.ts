@@ -230,7 +230,7 @@ export class Node {
     const local: Record[] = [];
     for (const draft of tx.drafts.values()) {
       if (isLocal(draft)) local.push({ ...draft, dot: NO_EVENT });
-      else changes.push({ ...draft, before: this.#cache.get(draft) ?? undefined });
+      else changes.push({ before: this.#cache.get(draft) ?? undefined, ...draft });
     }
     const { hash } = this.#cluster ?? {};
     const { keeper } = this.#held;

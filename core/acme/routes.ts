@@ -142,7 +142,8 @@ export function handleRequest(
     if (elsewhere?.kind === 'relayed') {
       const { from, answer } = elsewhere;
       const type = problemIn(answer);
-      const response = { ...answer, route: match.route.name, from };
+      const { status, headers, body } = answer;
+      const response = { status, headers, body, route: match.route.name, from };
       return type === undefined ? response : { ...response, problem: type };
     }
     const outcome = runRoute(tx, held, web, match.route, match.ids, readQuery(search));

@@ -76,12 +76,7 @@ export function toUtf8(text: string): Uint8Array {
 /** The string of UTF-8 bytes, or undefined when they are not well-formed (RFC 3629 §3). */
 export function fromUtf8(bytes: Uint8Array): string | undefined {
   for (let i = 0; i < bytes.length; i++) if (bytes[i]! >= 0x80) return fromWideUtf8(bytes);
-  let text = '';
-  for (let start = 0; start < bytes.length; start += CALL_ARGUMENTS) {
-    const part = bytes.subarray(start, start + CALL_ARGUMENTS);
-    text += String.fromCharCode.apply(null, part as unknown as number[]);
-  }
-  return text;
+  return asciiText(bytes);
 }
 
 /** All parts in one array. */
@@ -142,16 +137,27 @@ function fromWideUtf8(bytes: Uint8Array): string | undefined {
   return text;
 }
 
-function encode(bytes: Uint8Array, alphabet: string): string {
+/** In one piece: a text that is added to character by character is a tree until it is read. */
+function asciiText(codes: Uint8Array | readonly number[]): string {
+  if (codes.length <= CALL_ARGUMENTS) return String.fromCharCode.apply(null, codes as number[]);
   let text = '';
-  for (let i = 0; i < bytes.length; i += 3) {
-    const left = bytes.length - i;
-    const chunk = (bytes[i]! << 16) | ((bytes[i + 1] ?? 0) << 8) | (bytes[i + 2] ?? 0);
-    text += alphabet[chunk >> 18]! + alphabet[(chunk >> 12) & 63]!;
-    if (left > 1) text += alphabet[(chunk >> 6) & 63]!;
-    if (left > 2) text += alphabet[chunk & 63]!;
+  for (let start = 0; start < codes.length; start += CALL_ARGUMENTS) {
+    text += asciiText(codes.slice(start, start + CALL_ARGUMENTS));
   }
   return text;
+}
+
+function encode(bytes: Uint8Array, alphabet: string): string {
+  const codes = new Array<number>(Math.ceil((bytes.length * 4) / 3));
+  for (let i = 0, out = 0; i < bytes.length; i += 3) {
+    const left = bytes.length - i;
+    const chunk = (bytes[i]! << 16) | ((bytes[i + 1] ?? 0) << 8) | (bytes[i + 2] ?? 0);
+    codes[out++] = alphabet.charCodeAt(chunk >> 18);
+    codes[out++] = alphabet.charCodeAt((chunk >> 12) & 63);
+    if (left > 1) codes[out++] = alphabet.charCodeAt((chunk >> 6) & 63);
+    if (left > 2) codes[out++] = alphabet.charCodeAt(chunk & 63);
+  }
+  return asciiText(codes);
 }
 
 function decode(text: string, values: Int8Array): Uint8Array | undefined {

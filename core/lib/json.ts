@@ -23,8 +23,6 @@ export type JsonObject = { readonly [member: string]: Json };
 const QUOTE = 0x22;
 const COLON = 0x3a;
 const BACKSLASH = 0x5c;
-const OPENING = new Set([0x5b, 0x7b]);
-const CLOSING = new Set([0x5d, 0x7d]);
 /** NUL, which PostgreSQL cannot store, and lone surrogates, which UTF-8 cannot carry. */
 const UNSTORABLE = /\0|\p{Surrogate}/u;
 
@@ -38,9 +36,10 @@ export function readJson(text: string, maxDepth: number): Reading<Json> {
   } catch {
     return bad('is not valid JSON');
   }
+  const members = countMembers(value);
+  if (Number.isNaN(members)) return bad('has a number too large to represent');
   // Every member has one colon outside strings, so a member that JSON.parse dropped is missed here.
-  if (colons !== countMembers(value)) return bad('repeats a member name');
-  if (!isRepresentable(value)) return bad('has a number too large to represent');
+  if (colons !== members) return bad('repeats a member name');
   if (text.includes('\\u') && !isStorable(value)) {
     return bad('has a NUL character or half a surrogate pair in a string');
   }
@@ -61,8 +60,8 @@ function survey(text: string): { readonly colons: number; readonly depth: number
     const code = text.charCodeAt(i);
     if (code === QUOTE) i = endOfString(text, i);
     else if (code === COLON) colons++;
-    else if (OPENING.has(code)) depth = Math.max(depth, ++level);
-    else if (CLOSING.has(code)) level--;
+    else if (code === 0x5b || code === 0x7b) depth = Math.max(depth, ++level);
+    else if (code === 0x5d || code === 0x7d) level--;
   }
   return { colons, depth };
 }
@@ -79,18 +78,14 @@ function endOfString(text: string, start: number): number {
   return text.length;
 }
 
+/** Of all objects in it; NaN when it holds an infinite number. */
 function countMembers(value: Json): number {
+  if (typeof value === 'number') return Number.isFinite(value) ? 0 : Number.NaN;
   if (typeof value !== 'object' || value === null) return 0;
   const inner = Object.values(value);
   let count = Array.isArray(value) ? 0 : inner.length;
   for (const entry of inner) count += countMembers(entry);
   return count;
-}
-
-function isRepresentable(value: Json): boolean {
-  if (typeof value === 'number') return Number.isFinite(value);
-  if (typeof value !== 'object' || value === null) return true;
-  return Object.values(value).every(isRepresentable);
 }
 
 function isStorable(value: Json): boolean {

@@ -15,6 +15,9 @@ interface Stream {
   readonly rows: Record[];
 }
 
+/** Of all that is remembered, when it is too much. */
+const FORGOTTEN_SHARE = 1 / 32;
+
 export class Recent {
   readonly #limit: number;
   readonly #before: VersionVector;
@@ -87,11 +90,18 @@ export class Recent {
     return this.#before.get(origin) ?? 0;
   }
 
-  /** Forgets what was written longest ago, and with it all below it in its stream. */
+  /**
+   * Forgets what was written longest ago, and with it all below it in its stream. Many at once: to
+   * find the first of a map and to drop the first of a list both take as long as they are.
+   */
   #forgetOldest(): void {
-    const [oldest] = this.#records.values();
-    const { origin, seq } = oldest!.dot;
-    this.#forgetThrough(this.#streams.get(origin)!, seq);
+    const through = new Map<Origin, number>();
+    let left = Math.ceil(this.#limit * FORGOTTEN_SHARE);
+    for (const { dot } of this.#records.values()) {
+      through.set(dot.origin, Math.max(dot.seq, through.get(dot.origin) ?? 0));
+      if (--left === 0) break;
+    }
+    for (const [origin, seq] of through) this.#forgetThrough(this.#streams.get(origin)!, seq);
   }
 
   #forgetThrough(stream: Stream, seq: number): void {

@@ -339,7 +339,7 @@ export class Transaction {
     const { entropy } = this.memory;
     assert(entropy !== undefined, 'this input brought no entropy');
     const text = `${toBase64Url(entropy)}/${this.#drawn++}`;
-    return toBase64Url(this.primitives.sha256(text).subarray(0, 16));
+    return toBase64Url(this.primitives.sha256(text).slice(0, 16));
   }
 }
 

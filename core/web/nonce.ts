@@ -43,6 +43,8 @@ export class NonceBook {
   /** One bit a nonce: spent. */
   readonly #spent: Uint8Array;
   #issued = 0;
+  /** The last one whose MAC held: a request's nonce is read to find its node, and then to spend it. */
+  #genuine: { readonly nonce: string; readonly body: Uint8Array } | undefined;
 
   constructor(identity: NonceIdentity, primitives: Primitives, window: number, lifetimeMs: number) {
     assert(window % 8 === 0, 'the window is whole octets');
@@ -71,26 +73,24 @@ export class NonceBook {
     writeInteger(ticket, ISSUER + BOOT, COUNTER, counter);
     writeInteger(ticket, ISSUER + BOOT + COUNTER, POSITION, position);
     writeInteger(ticket, BODY - SECONDS, SECONDS, Math.floor(monoMs / 1000));
-    ticket.set(this.#mac(ticket.subarray(0, BODY)), BODY);
+    ticket.set(this.#mac(ticket.slice(0, BODY)), BODY);
     return toBase64Url(ticket);
   }
 
   /** Whether this nonce is good and unspent. Spends nothing. */
   read(nonce: string, monoMs: number): NonceReading {
-    const bytes = fromBase64Url(nonce);
-    if (bytes === undefined || bytes.length !== BODY + MAC) return bad('this nonce is not of ours');
-    const body = bytes.subarray(0, BODY);
-    if (!equalBytes(this.#mac(body), bytes.subarray(BODY))) return bad('this nonce is not of ours');
+    const body = this.#bodyOf(nonce);
+    if (body === undefined) return bad('this nonce is not of ours');
     const { issuer, boot } = this.#identity;
-    if (!equalBytes(body.subarray(0, ISSUER), issuer)) {
+    if (!equalBytes(body.slice(0, ISSUER), issuer)) {
       const reason = 'the node that issued this nonce is unknown';
-      return { ok: false, reason, issuer: toHex(body.subarray(0, ISSUER)) };
+      return { ok: false, reason, issuer: toHex(body.slice(0, ISSUER)) };
     }
-    if (!equalBytes(body.subarray(ISSUER, ISSUER + BOOT), boot)) {
+    if (!equalBytes(body.slice(ISSUER, ISSUER + BOOT), boot)) {
       return bad('this nonce was issued before the server restarted');
     }
-    const counter = readInteger(body.subarray(ISSUER + BOOT), COUNTER);
-    const seconds = readInteger(body.subarray(BODY - SECONDS), SECONDS);
+    const counter = readInteger(body, ISSUER + BOOT, COUNTER);
+    const seconds = readInteger(body, BODY - SECONDS, SECONDS);
     if (counter + this.#window <= this.#issued || monoMs - seconds * 1000 > this.#lifetimeMs) {
       return bad('this nonce is too old');
     }
@@ -108,11 +108,22 @@ export class NonceBook {
   positionOf(nonce: string): number {
     const bytes = fromBase64Url(nonce);
     assert(bytes !== undefined && bytes.length === BODY + MAC, 'a nonce that was read');
-    return readInteger(bytes.subarray(ISSUER + BOOT + COUNTER), POSITION);
+    return readInteger(bytes, ISSUER + BOOT + COUNTER, POSITION);
+  }
+
+  /** Undefined for a forgery. Parts are copies: a view would move a small array out of the heap. */
+  #bodyOf(nonce: string): Uint8Array | undefined {
+    if (this.#genuine?.nonce === nonce) return this.#genuine.body;
+    const bytes = fromBase64Url(nonce);
+    if (bytes?.length !== BODY + MAC) return undefined;
+    const body = bytes.slice(0, BODY);
+    if (!equalBytes(this.#mac(body), bytes.slice(BODY))) return undefined;
+    this.#genuine = { nonce, body };
+    return body;
   }
 
   #mac(body: Uint8Array): Uint8Array {
-    return this.#primitives.hmac('sha256', this.#identity.key, body).subarray(0, MAC);
+    return this.#primitives.hmac('sha256', this.#identity.key, body).slice(0, MAC);
   }
 
   #isSpent(counter: number): boolean {
@@ -136,9 +147,9 @@ function writeInteger(bytes: Uint8Array, offset: number, octets: number, value: 
   }
 }
 
-function readInteger(bytes: Uint8Array, octets: number): number {
+function readInteger(bytes: Uint8Array, offset: number, octets: number): number {
   let value = 0;
-  for (let i = 0; i < octets; i++) value = value * 256 + bytes[i]!;
+  for (let i = 0; i < octets; i++) value = value * 256 + bytes[offset + i]!;
   return value;
 }
 

@@ -48,15 +48,14 @@ export function packPlain(json: JsonText): Uint8Array {
   return packed(PLAIN, text.length, text);
 }
 
-export function packBeside(json: JsonText, octets: Uint8Array): Uint8Array {
-  const text = Buffer.from(json);
-  const whole = new Uint8Array(TEXT_AT + text.length + octets.length);
-  const view = new DataView(whole.buffer);
+export function packBeside(json: JsonText, beside: Uint8Array): Uint8Array {
+  const end = TEXT_AT + Buffer.byteLength(json);
+  const whole = Buffer.allocUnsafe(end + beside.length);
   whole[0] = BESIDE;
-  view.setUint32(1, whole.length - HEAD_OCTETS);
-  view.setUint32(HEAD_OCTETS, text.length);
-  whole.set(text, TEXT_AT);
-  whole.set(octets, TEXT_AT + text.length);
+  whole.writeUInt32BE(whole.length - HEAD_OCTETS, 1);
+  whole.writeUInt32BE(end - TEXT_AT, HEAD_OCTETS);
+  whole.write(json, TEXT_AT);
+  whole.set(beside, end);
   return whole;
 }
 
@@ -71,7 +70,14 @@ function packed(form: number, octets: number, body: Uint8Array): Uint8Array {
 /** Length of what `unpackText` would make, octets. Refuses with `decoding`. */
 export function unpackedOctets(packed: Uint8Array): number {
   if (packed.length < HEAD_OCTETS) refuse('decoding', 'the content is cut short');
-  return new DataView(packed.buffer, packed.byteOffset).getUint32(1);
+  return wordAt(packed, 1);
+}
+
+/** Four octets as a number, most significant first. */
+export function wordAt(octets: Uint8Array, at: number): number {
+  return (
+    octets[at]! * 2 ** 24 + ((octets[at + 1]! << 16) | (octets[at + 2]! << 8) | octets[at + 3]!)
+  );
 }
 
 /** Whether there are octets beside the JSON: then `unpackBeside` reads it, else `unpack`. */
@@ -84,7 +90,7 @@ export function unpackBeside(packed: Uint8Array): Content {
   const isWhole =
     packed.length >= TEXT_AT && unpackedOctets(packed) === packed.length - HEAD_OCTETS;
   if (!isWhole) refuse('decoding', 'the content does not have its length');
-  const end = TEXT_AT + new DataView(packed.buffer, packed.byteOffset).getUint32(HEAD_OCTETS);
+  const end = TEXT_AT + wordAt(packed, HEAD_OCTETS);
   if (end > packed.length) refuse('decoding', 'the text is longer than the content');
   return {
     json: parseContent(textOf(packed.subarray(TEXT_AT, end))),
@@ -169,9 +175,12 @@ function endOfString(text: Uint8Array, start: number): number {
   return at;
 }
 
-/** Exactly these members, sorted. Refuses with `decoding`. */
+/** Exactly these members. Refuses with `decoding`. */
 export function membersOf(json: Json, names: readonly string[]): JsonObject {
-  const found = isJsonObject(json) ? Object.keys(json).sort().join() : undefined;
-  if (found !== names.join()) refuse('decoding', `members are not ${names.join(', ')}`);
+  const isRight =
+    isJsonObject(json) &&
+    Object.keys(json).length === names.length &&
+    names.every((name) => Object.hasOwn(json, name));
+  if (!isRight) refuse('decoding', `members are not ${names.join(', ')}`);
   return json as JsonObject;
 }

@@ -115,7 +115,7 @@ test('an answer that makes no sense is refused', () => {
 
 test('what has octets beside it is read only if every length is right', () => {
   const packed = packBeside('{"a":1}', OCTETS);
-  assert.equal(unpackBeside(packed), { json: { a: 1 }, octets: OCTETS });
+  assert.equal(unpackBeside(Uint8Array.from(packed)), { json: { a: 1 }, octets: OCTETS });
   for (let length = 1; length < packed.length; length++) {
     senseless(() => unpackBeside(packed.slice(0, length)), length);
   }
@@ -126,7 +126,7 @@ test('what has octets beside it is read only if every length is right', () => {
     [5, 1],
     [9, 0x5d],
   ] as const) {
-    const changed = packed.slice();
+    const changed = Uint8Array.from(packed);
     changed[at] = octet;
     senseless(() => unpackBeside(changed), [at, octet]);
   }

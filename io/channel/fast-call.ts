@@ -45,8 +45,9 @@ export function contentOf(call: FastCall): Content {
     case 'poll':
       return { json: call };
     case 'relay': {
-      const { body, ...rest } = call;
-      return { json: rest, octets: Buffer.from(body) };
+      const { kind, target, isSpent, body, client } = call;
+      const json = { kind, target, isSpent };
+      return { json: client === undefined ? json : { client, ...json }, octets: Buffer.from(body) };
     }
   }
 }
@@ -82,7 +83,7 @@ export function outcomeContent(outcome: Relayed | Unanswered): Content {
   if (typeof outcome === 'string') return { json: { unanswered: outcome } };
   const { status, headers, body } = outcome;
   const isText = typeof body === 'string';
-  const json = { status, headers: headers.map(([name, value]) => [name, value]), isText };
+  const json = { status, headers, isText };
   return { json, octets: isText ? Buffer.from(body) : body };
 }
 

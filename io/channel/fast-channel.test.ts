@@ -81,7 +81,7 @@ test('a fast call that is changed anywhere, or came before, is refused', async (
   const [alice, bob] = await pair();
   const { body } = await alice.sealFast(bob.node, CALL);
   for (let i = 0; i < body.length; i++) {
-    const changed = body.slice();
+    const changed = Uint8Array.from(body);
     changed[i]! ^= 1;
     await refusedAny(['decryption', 'no-fast-key'], () => bob.openFast(alice.node, changed));
   }

@@ -18,15 +18,15 @@ import {
   randomBytes,
 } from 'node:crypto';
 import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
-import { concatBytes, equalBytes, fromBase64Url, toBase64Url } from '../../core/lib/bytes.ts';
+import { fromBase64Url, toBase64Url } from '../../core/lib/bytes.ts';
+import { wordAt } from './content.ts';
 import { refuse } from './refusal.ts';
 import { type FreshnessLimits, ReplayGuard, requireFresh } from './replay-guard.ts';
 
 const VERSION = 1;
 const ID_OCTETS = 4;
 const BOOT_OCTETS = 16;
-const BOOTS_AT = 1 + ID_OCTETS;
-const NUMBER_AT = BOOTS_AT + 2 * BOOT_OCTETS;
+const NUMBER_AT = 1 + ID_OCTETS + 2 * BOOT_OCTETS;
 const ISSUED_AT = NUMBER_AT + 8;
 const HEAD_OCTETS = ISSUED_AT + 8;
 const TAG_OCTETS = 16;
@@ -54,8 +54,8 @@ export interface Pending {
 }
 
 interface Keys {
-  /** Tells whether the other side has the same ones. */
-  readonly id: Uint8Array;
+  /** What all requests under them begin with: version, id and boots. */
+  readonly prefix: Buffer;
   readonly request: KeyObject;
   readonly answer: KeyObject;
   /** From then on calls under them are refused, Unix ms. */
@@ -152,11 +152,10 @@ export class FastChannel {
     if (known?.asking === undefined) return refuse('no-fast-key', peer);
     const number = (this.#sent.get(peer) ?? 0) + 1;
     this.#sent.set(peer, number);
-    const head = headOf(known.asking, this.#boot, known.handed.boot, number, nowMs);
-    const sealed = encrypt(known.asking.request, number, head, content);
-    const tag = sealed.subarray(-TAG_OCTETS);
+    const head = headOf(known.asking, number, nowMs);
+    const [ciphertext, tag] = encrypt(known.asking.request, number, head, content);
     const due = { peer, key: known.asking.answer, number, tag };
-    return { body: concatBytes(head, sealed), due };
+    return { body: Buffer.concat([head, ciphertext, tag]), due };
   }
 
   /** Refuses with `no-fast-key`, `decryption`, `freshness` or `replay`. */
@@ -172,9 +171,7 @@ export class FastChannel {
     if (read === undefined) return refuse('decryption', 'it is too short, or of another version');
     const { number, issueMs } = read;
     const { boot } = known.handed;
-    const at = known.answering.findIndex((keys) => {
-      return equalBytes(head, headOf(keys, boot, this.#boot, number, issueMs));
-    });
+    const at = known.answering.findIndex(({ prefix }) => prefix.compare(body, 0, NUMBER_AT) === 0);
     const keys = known.answering[at];
     if (keys === undefined || keys.untilMs <= nowMs) {
       return refuse('no-fast-key', 'it is of another boot or another key');
@@ -198,7 +195,7 @@ export class FastChannel {
 
 /** The answer to a request; to be made once. */
 export function sealFastAnswer(due: Pending, content: Uint8Array): Uint8Array {
-  return encrypt(due.key, due.number, due.tag, content);
+  return Buffer.concat(encrypt(due.key, due.number, due.tag, content));
 }
 
 /** Refuses with `decryption`, whatever is wrong. */
@@ -217,28 +214,21 @@ function keysOf(handedKey: string, caller: Party, called: Party): Keys {
   const derive = (what: string, octets: number): Buffer => {
     return Buffer.from(hkdfSync('sha256', secret, '', `akamu fast ${what} v1 ${parties}`, octets));
   };
+  const boots = [caller, called].map(({ boot }) => Buffer.from(boot, 'base64url'));
   return {
-    id: derive('id', ID_OCTETS),
+    prefix: Buffer.concat([Uint8Array.of(VERSION), derive('id', ID_OCTETS), ...boots], NUMBER_AT),
     request: createSecretKey(derive('request', KEY_OCTETS)),
     answer: createSecretKey(derive('answer', KEY_OCTETS)),
     untilMs: Number.POSITIVE_INFINITY,
   };
 }
 
-function headOf(
-  { id }: Keys,
-  callerBoot: string,
-  calledBoot: string,
-  number: number,
-  issueMs: number,
-): Uint8Array {
-  const head = Buffer.alloc(HEAD_OCTETS);
-  head[0] = VERSION;
-  head.set(id, 1);
-  head.write(callerBoot, BOOTS_AT, BOOT_OCTETS, 'base64url');
-  head.write(calledBoot, BOOTS_AT + BOOT_OCTETS, BOOT_OCTETS, 'base64url');
-  head.writeBigUInt64BE(BigInt(number), NUMBER_AT);
-  head.writeBigUInt64BE(BigInt(issueMs), ISSUED_AT);
+/** Out of Node's pool, like all octets here: memory of their own costs more than to encrypt them. */
+function headOf({ prefix }: Keys, number: number, issueMs: number): Uint8Array {
+  const head = Buffer.allocUnsafe(HEAD_OCTETS);
+  head.set(prefix);
+  writeLong(head, NUMBER_AT, number);
+  writeLong(head, ISSUED_AT, issueMs);
   return head;
 }
 
@@ -246,24 +236,38 @@ function readHead(
   body: Uint8Array,
 ): { readonly number: number; readonly issueMs: number } | undefined {
   if (body.length < HEAD_OCTETS + TAG_OCTETS || body[0] !== VERSION) return undefined;
-  const view = new DataView(body.buffer, body.byteOffset);
-  const number = Number(view.getBigUint64(NUMBER_AT));
-  const issueMs = Number(view.getBigUint64(ISSUED_AT));
+  const number = longAt(body, NUMBER_AT);
+  const issueMs = longAt(body, ISSUED_AT);
   const areSafe = Number.isSafeInteger(number) && Number.isSafeInteger(issueMs);
   return areSafe ? { number, issueMs } : undefined;
 }
 
+function longAt(octets: Uint8Array, at: number): number {
+  return wordAt(octets, at) * 2 ** 32 + wordAt(octets, at + 4);
+}
+
+function writeLong(octets: Buffer, at: number, value: number): void {
+  octets.writeUInt32BE(Math.floor(value / 2 ** 32), at);
+  octets.writeUInt32BE(value >>> 0, at + 4);
+}
+
 function nonceOf(number: number): Uint8Array {
-  const nonce = Buffer.alloc(12);
-  nonce.writeBigUInt64BE(BigInt(number), 4);
+  const nonce = Buffer.allocUnsafe(12);
+  nonce.writeUInt32BE(0, 0);
+  writeLong(nonce, 4, number);
   return nonce;
 }
 
-function encrypt(key: KeyObject, number: number, aad: Uint8Array, content: Uint8Array): Uint8Array {
+function encrypt(
+  key: KeyObject,
+  number: number,
+  aad: Uint8Array,
+  content: Uint8Array,
+): readonly [ciphertext: Uint8Array, tag: Uint8Array] {
   const cipher = createCipheriv('aes-256-gcm', key, nonceOf(number)).setAAD(aad);
   const ciphertext = cipher.update(content);
   cipher.final();
-  return concatBytes(ciphertext, cipher.getAuthTag());
+  return [ciphertext, cipher.getAuthTag()];
 }
 
 function decrypt(key: KeyObject, number: number, aad: Uint8Array, sealed: Uint8Array): Uint8Array {

@@ -48,8 +48,11 @@ import { ChannelRefusal, REFUSAL_NAMES, type RefusalName, refuse } from './refus
 import { bodyHash, type Incoming, type MessageKind } from './sealed-messages.ts';
 import { SealingThread } from './sealing-thread.ts';
 
-/** Fast content up to this size, octets, is packed on the spot; the rest in the thread. */
-const INLINE_OCTETS = 16_384;
+/**
+ * Fast content up to this size, octets, is packed on the spot; the rest is compressed in the thread.
+ * What a busy node writes between two exchanges is less.
+ */
+const INLINE_OCTETS = 65_536;
 const BOOT = /^[A-Za-z0-9_-]{22}$/;
 const BOOT_OCTETS = 16;
 

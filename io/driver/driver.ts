@@ -124,7 +124,7 @@ export class Driver {
     }
     const request = this.#open.add(answered);
     const input = { kind: 'request', request, web, entropy: this.#ports.entropy(32) } as const;
-    this.submit(via === undefined ? input : { ...input, via });
+    this.submit(via === undefined ? input : { via, ...input });
     return () => {
       if (this.#open.take(request) !== undefined) this.submit({ kind: 'abandon', request });
     };

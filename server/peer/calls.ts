@@ -134,9 +134,9 @@ export class Calls implements PeerPort {
 
   readonly relay = async (effect: EffectOf<'relay'>): Promise<Relayed | Unanswered> => {
     const startMs = performance.now();
-    const { request: _, peer, url, ...call } = effect;
+    const { peer, url } = effect;
     try {
-      const content = await this.#hurry(peer, url, call);
+      const content = await this.#hurry(peer, url, effect);
       const outcome = await this.#opened(url, async () => readOutcome(content));
       const seconds = (performance.now() - startMs) / 1000;
       this.#metrics.observe('akamu_gossip_relay_seconds', seconds);

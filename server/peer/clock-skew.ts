@@ -46,10 +46,18 @@ export class ClockSkew {
 
   /** What to do when all others agree on a time that is not ours. */
   get fault(): string | undefined {
-    const secs = [...this.secs.values()].sort((a, b) => a - b);
-    const [least = 0, most = 0] = [secs[0], secs.at(-1)];
+    // Asked for every request, so nothing is built here.
+    const aheadMs = this.#monoMs() - this.#wallMs();
+    let least = Number.POSITIVE_INFINITY;
+    let most = Number.NEGATIVE_INFINITY;
+    for (const offsetMs of this.#offsetsMs.values()) {
+      const secs = Math.round((offsetMs + aheadMs) / 1000);
+      least = Math.min(least, secs);
+      most = Math.max(most, secs);
+    }
     const isAlone = least > WRONG_SECS || most < -WRONG_SECS;
-    if (secs.length < LEAST_WITNESSES || !isAlone || most - least > WRONG_SECS) return undefined;
+    if (this.#offsetsMs.size < LEAST_WITNESSES || !isAlone || most - least > WRONG_SECS)
+      return undefined;
     const minutes = Math.round(Math.abs(least) / 60);
     const where = least > 0 ? 'behind' : 'ahead of';
     return `the clock of this node is wrong: ${minutes} minutes ${where} all others; set it right`;

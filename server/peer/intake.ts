@@ -103,8 +103,8 @@ function collect(
       else chunks.push(chunk);
     };
     message.on('data', take);
-    message.once('end', () => resolve(Buffer.concat(chunks)));
-    message.once('error', () => resolve('gone'));
-    message.once('close', () => resolve('gone'));
+    message.on('end', () => resolve(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks)));
+    message.on('error', () => resolve('gone'));
+    message.on('close', () => resolve('gone'));
   });
 }

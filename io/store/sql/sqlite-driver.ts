@@ -48,7 +48,13 @@ const LOADERS: { readonly [D in SqliteDriver]: () => Connect } = {
         exec: (sql) => database.exec(sql),
         prepare: (sql) => {
           const statement = database.prepare(sql);
-          return statement.reader ? statement.raw() : statement;
+          if (statement.reader) statement.raw();
+          // One list is taken as it is; several values it would copy into one, slowly.
+          return {
+            run: (...values) => statement.run(values),
+            get: (...values) => statement.get(values),
+            all: (...values) => statement.all(values),
+          };
         },
         close: () => database.close(),
       };
