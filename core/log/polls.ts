@@ -197,8 +197,8 @@ function hear(
 
 /**
  * The voters; of two the one that is left, when the other was removed or is this node, which has forgotten
- * what it did; where most of them are gone or have forgotten it, all who keep the log, but for those that
- * know as little, such as nodes that have joined together.
+ * what it did; where most of them are gone or have forgotten it, all members who keep the log, but for
+ * those that know as little, such as nodes that have joined together.
  */
 function judgesOf(
   { membership }: Cluster,
@@ -213,7 +213,8 @@ function judgesOf(
   const isLeft = votes.voters.length === 2 && present.length === 1;
   if (isLeft && (gone === node || membership.removed.has(gone!))) return present;
   if (present.length * 2 > votes.voters.length) return votes.voters;
-  return [node, ...[...keepers].filter((keeper) => !inquiry.isIgnorant(keeper))];
+  const members = [...keepers].filter((keeper) => membership.members.has(keeper));
+  return [node, ...members.filter((keeper) => !inquiry.isIgnorant(keeper))];
 }
 
 /** The other node was given another key or name of the log: said once for each. */

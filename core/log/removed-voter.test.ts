@@ -1,4 +1,4 @@
-// Of two nodes one is removed, and the other comes back from a backup of the time before.
+// What becomes of the issuance log when nodes that have voted on it are removed.
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -48,6 +48,26 @@ test('what was signed alone is never signed anew, whatever the removed node reme
     assert.equal(after, before.slice(0, after.length), name);
   }
   assert.ok(cluster.rig('a').logs.some(({ message }) => /the log stands still/.test(message)));
+});
+
+test('a new node does not wait for the word of members that were removed since it heard them', () => {
+  const cluster = new Cluster(['a', 'b', 'c', 'd', 'e'], { policy: { log: LOG } });
+  cluster.split(['a', 'b', 'c', 'd'], ['e']);
+  cluster.run(6);
+  issue(cluster.rig('a'), 'a.example.com');
+  cluster.run(6);
+  // While the founder is a member, only its word counts for the first batch.
+  cluster.stop('a');
+  cluster.mend();
+  cluster.run(40);
+  assert.equal(entriesOf(cluster.rig('e')), []);
+  for (const node of ['c', 'd', 'a']) {
+    cluster.rig('b').administer({ kind: 'remove', node });
+    cluster.run(4);
+  }
+  cluster.run(40);
+  assert.ok(entriesOf(cluster.rig('b')).length > 1);
+  assert.equal(entriesOf(cluster.rig('e')), entriesOf(cluster.rig('b')));
 });
 
 test.run();
