@@ -103,7 +103,7 @@ export function receive(
   const listed = range ? listedThrough(merged.state, peer, range.through, gone) : merged.state;
   const lastDay = Math.floor(expiredMs / DAY_MS) + DAYS_AHEAD;
   const followed = follow(listed, peer, page, lastDay);
-  const ended = removal(followed.state, hash, followed.endsFetch ? doomed : []);
+  const ended = removal(followed.state, hash, followed.mayRemove ? doomed : []);
   const isComplete = followed.result === 'complete';
   const agrees = isComplete ? agreement(ended.state, page.complete!) : undefined;
   return { ...ended, put: merged.put, result: followed.result, agrees };
@@ -113,18 +113,23 @@ export function receive(
 interface Progress {
   readonly state: ReplicaState;
   readonly result: 'merged' | 'complete';
-  readonly endsFetch: boolean;
+  /** The fetch has ended, and what its listing showed to be deleted counts. */
+  readonly mayRemove: boolean;
 }
 
 /** Moves the fetch, and the vector if the page allows it. */
 function follow(state: ReplicaState, peer: string, page: Page, lastDay: number): Progress {
-  const stay = { state, result: 'merged', endsFetch: false } as const;
+  const stay = { state, result: 'merged', mayRemove: false } as const;
   const pull = state.pulls.get(peer);
   // A page that was not asked for may be complete by itself, but takes no part in the fetch.
   const isFetch = pull === undefined || pull.chain === page.chain;
   const vector = vectorOf(state);
   if (!coversAll(vector, page.base) || !continues(pull, page)) return stay;
   const listing = isFetch ? (pull?.listing ?? null) : null;
+  if (listing !== null && !coversAll(page.floor, listing.floor)) {
+    // The peer was restored meanwhile: what it had deleted it may hold again, and no event says so.
+    return { ...follow(withListing(state, peer, null), peer, page, lastDay), mayRemove: false };
+  }
   const listedFloor = listing?.done ? listing.floor : EMPTY_VECTOR;
   const misses = !coversAll(joinVectors(vector, listedFloor), page.floor);
   if (page.complete === null || misses || listing?.done === false) {
@@ -132,7 +137,7 @@ function follow(state: ReplicaState, peer: string, page: Page, lastDay: number):
   }
   const promoted = promote(state, page, page.complete, listedFloor, lastDay);
   const after = isFetch ? dropPull(promoted, peer) : promoted;
-  return { state: after, result: 'complete', endsFetch: isFetch };
+  return { state: after, result: 'complete', mayRemove: isFetch };
 }
 
 /** True for a page that begins where the one before ended, or at the vector. */
@@ -152,7 +157,7 @@ function promote(
 ): ReplicaState {
   const vector = believable(claimed, state.seen);
   const seen = joinVectors(state.seen, vector, state.origin);
-  // A peer that was restored meanwhile no longer speaks for all of the floor that it began with.
+  // A peer that lies may name a floor that its vector does not reach.
   const floor = joinVectors(state.floor, meetVectors(listedFloor, vector));
   const ahead = state.ahead.size === 0 ? state.ahead : beyond(state.ahead, seen);
   const peerDay = digest.day > lastDay ? state.peerDay : Math.max(state.peerDay, digest.day);
