@@ -17,4 +17,19 @@ test('keys that a node had before are not written down again, nor those of this 
   assert.is(register(descriptorOf('a')).status, 409);
 });
 
+test('a removed node neither removes nor registers others, since nobody would hear of it', () => {
+  const cluster = new Cluster(['a', 'b', 'c']);
+  cluster.rig('a').administer({ kind: 'remove', node: 'b' });
+  cluster.run(3);
+  const commands = [
+    { kind: 'remove', node: 'c' },
+    { kind: 'register', descriptor: descriptorOf('d') },
+  ] as const;
+  for (const command of commands) {
+    const { status, body } = read(cluster.rig('b').administer(command)!);
+    assert.is(status, 409);
+    assert.match(String(body['error']), /this node was removed/);
+  }
+});
+
 test.run();

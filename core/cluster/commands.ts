@@ -27,6 +27,13 @@ export function administer(
   if (cluster === undefined) {
     return refusal(409, 'this node works alone', 'add a [gossip] section to its configuration');
   }
+  if (cluster.membership.isRemoved && (command.kind === 'register' || command.kind === 'remove')) {
+    return refusal(
+      409,
+      'this node was removed from its cluster',
+      'do it on a node that is a member',
+    );
+  }
   switch (command.kind) {
     case 'status':
       return done(clusterStatus(tx, cluster, unready));

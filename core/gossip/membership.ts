@@ -225,7 +225,6 @@ export class Membership {
 
   /** Tells a removed node that it is one, where it was found. Until then the shell may talk to it. */
   bidFarewell(descriptor: NodeDescriptor, url: string): void {
-    if (descriptor.node === this.self.node || this.#isRemoved) return;
     if (this.farewells.bid(descriptor, url)) this.#isChanged = true;
   }
 
