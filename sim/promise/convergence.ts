@@ -51,17 +51,17 @@ function waitsFor(world: WorldView, mayBeApart: boolean): string | undefined {
     return `the vectors of n0 and n${odd.index} differ: ${difference(first!, odd)}`;
   }
   // That is noticed after the vectors are equal, and healed then.
-  const apart = mayBeApart ? others.find((node) => isApart(first!, node)) : undefined;
+  const apart = mayBeApart ? others.find((node) => isApart(first!, node, world.nowUs)) : undefined;
   return apart && `n${first!.index} and n${apart.index} have not noticed that they differ`;
 }
 
-function isApart(a: NodeView, b: NodeView): boolean {
+function isApart(a: NodeView, b: NodeView, nowUs: number): boolean {
   const isHeld = (record: Record, by: NodeView): boolean => {
     const other = by.disk.get(record.kind, record.id);
     return (
       other === record ||
       isTombstone(record) ||
-      (other !== undefined && sameJson(record.fields, other.fields))
+      (other === undefined ? mayBeSwept(record, nowUs) : sameJson(record.fields, other.fields))
     );
   };
   return (
