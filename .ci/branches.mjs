@@ -42,17 +42,13 @@ try {
   // The end of a loop that has none is never reached.
   const branches = readBranches().filter(({ text }) => text.trim() !== '}');
   const untaken = branches.filter(({ isTaken }) => !isTaken);
-  const reasons = untaken.map(reasonFor);
-  const left = untaken.filter((_, at) => reasons[at] === undefined);
+  const left = untaken.filter((branch) => reasonFor(branch) === undefined);
   for (const { file, line, within, text } of left) {
     console.log(`${file}:${line} ${within}: ${text}`);
   }
-  const wanted = reasons.filter((reason) => reason?.isWanted).length;
-  const known = untaken.length - wanted - left.length;
+  const known = untaken.length - left.length;
   console.log(`${untaken.length} of ${branches.length} branches of core/ were never taken:`);
-  console.log(
-    `${known} need no world, ${wanted} still want one, and of ${left.length} nobody says why`,
-  );
+  console.log(`${known} need no world, and of ${left.length} nobody says why`);
   if (left.length > 0) process.exitCode ||= 1;
 } finally {
   rmSync(directory, { recursive: true });

@@ -1,6 +1,6 @@
 // Why no simulated world takes some branches of core/: read by branches.mjs.
-// Invariant: a reason holds for every branch it names, and names what tries them instead. What is
-// possible in a cluster and tried by no world stands under WANTED, until there is one.
+// Invariant: a reason holds for every branch it names, and names what tries them instead. What a
+// world can bring about gets a scenario, and no reason.
 // `of` names files, each alone or with the functions that are meant; `text`: only lines like this.
 
 /** No world can take them, or none has to. */
@@ -229,61 +229,41 @@ const NONE = [
     why: 'A proof that is wrong, and numbers that only long logs need: core/log/proof.test.ts, entry.test.ts and tiles.test.ts.',
     of: ['core/log/proof.ts', 'core/log/entry.ts', 'core/log/tiles.ts'],
   },
-];
-
-/** A world should take them, and none does: only tests do. */
-const WANTED = [
   {
-    why: 'An order that renews itself and is heard of before its certificate, or is recalled at once.',
-    of: [
-      'core/acme/star-certificate.ts currentCertificate',
-      'core/acme/star-series.ts isPast lastOf',
-    ],
+    why: 'A peer that is left alone because it has wanted everything in full 33 times in a row: core/gossip/vocabulary.test.ts.',
+    of: ['core/cluster/cluster.ts followUp'],
+    text: /^this\.failed\(name, monoMs\);$/,
   },
   {
-    why: 'A removed node that hears of the removal of another one.',
-    of: ['core/gossip/membership.ts bidFarewell'],
+    why: 'Work without a lease, which a node began before it had a cluster; in worlds it has one always or never: core/cluster/ownership.test.ts.',
+    of: ['core/acme/chores.ts takeOver'],
+    text: /^\?\? null,$/,
   },
   {
-    why: 'A log whose members disagree, or that begins where there are many certificates.',
-    of: ['core/log', 'core/acme/logged-order.ts'],
+    why: 'A message of a node that never was a member, which every host refuses before the core sees it: core/gossip/upkeep.test.ts.',
+    of: ['core/cluster/cluster.ts #note'],
+    text: /^return;$/,
   },
   {
-    why: 'Things that cross on their way, or meet a rare moment: a larger swarm takes some of them.',
-    of: [
-      'core/acme/challenge.ts validateAgain start concludeValidation',
-      'core/acme/chores.ts takeOver resume',
-      'core/acme/compromise.ts',
-      'core/acme/crl.ts',
-      'core/acme/finalize.ts requestProven concludeIssuance logged unlessCompromised',
-      'core/cluster/cluster.ts followUp #note',
-      'core/cluster/commands.ts clusterStatus memberStatus',
-      'core/cluster/leases.ts lapsedMs seize',
-      'core/cluster/relay.ts begin isKnownHereAlone',
-      'core/cluster/rotation.ts mayRotate',
-      'core/gossip/contacts.ts knowsEnough',
-      'core/gossip/exchange.ts pushOf takePage merge',
-      'core/gossip/introduction.ts register',
-      'core/gossip/rounds.ts ask answered',
-      'core/gossip/upkeep.ts countPage settleStuck ofOneInstant',
-      'core/handle.ts ignored',
-      'core/node.ts #mayServe #commit',
-      'core/object/records.ts accountStatus authorizationStatus authorizationEndMs orderStatus',
-      'core/replica/merging.ts #hasExpired removal',
-      'core/replica/version-vector.ts meetVectors',
-      'core/step/cache.ts',
-      'core/step/loads.ts',
-      'core/step/waiting-room.ts',
-    ],
+    why: 'A row that is lost under a running process; in worlds disks lose rows between two processes: core/gossip/lost-records.test.ts.',
+    of: ['core/gossip/exchange.ts pushOf', 'core/log/leave.ts giveBack'],
+    text: /^return (null|false);$/,
+  },
+  {
+    why: 'A lease to give back that the node does not have; callers ask for those that it holds, and no world has both liars and orders of the log: core/cluster/leases.test.ts.',
+    of: ['core/cluster/leases.ts returned'],
+    text: /^: undefined;$/,
+  },
+  {
+    why: 'A floor with an origin that the vector of the same page lacks, which no honest node has: core/replica/version-vector.test.ts.',
+    of: ['core/replica/version-vector.ts meetVectors'],
+    text: /^\?\? 0/,
   },
 ];
 
-/** Why no world takes a branch; `isWanted`: one should. Undefined when nobody has said. */
+/** Why no world takes a branch. Undefined when nobody has said. */
 export function reasonFor(branch) {
-  const none = NONE.find((reason) => isMeant(reason, branch));
-  if (none !== undefined) return { why: none.why, isWanted: false };
-  const wanted = WANTED.find((reason) => isMeant(reason, branch));
-  return wanted && { why: wanted.why, isWanted: true };
+  return NONE.find((reason) => isMeant(reason, branch))?.why;
 }
 
 function isMeant({ of, text }, branch) {

@@ -316,4 +316,21 @@ test('a node that works alone claims nothing', () => {
   assert.is(rig.node.gauges.leases, 0);
 });
 
+test('work that a node began while it was alone has no lease, and is taken over like any other', () => {
+  const alone = new Rig({ node: 'alone', validator: () => undefined });
+  const client = Client.registered(alone);
+  client.prove(client.order(['a.example.com']).body);
+  const cluster = new Cluster(['a', 'b']);
+  cluster.restart('a', { database: alone.database, facts: alone.facts });
+  cluster.run(UNTIL_TAKEN);
+  const lines = [...cluster.rigs.values()].flatMap(({ logs }) => logs);
+  const taken = lines.filter(({ message }) => /took over the work/.test(message));
+  assert.equal(
+    taken.map(({ fields }) => fields['from']),
+    [null],
+  );
+  const [authorization] = cluster.rig('b').select({ kind: 'authorization', limit: 1 });
+  assert.is(rung(authorization!, 'status'), 'valid');
+});
+
 test.run();

@@ -5,8 +5,8 @@ import * as assert from 'uvu/assert';
 import type { Record } from '../record/record.ts';
 import { digestFrom } from '../replica/digest.ts';
 import { replicaFrom } from '../replica/facts.ts';
-import { Client } from '../testing/client.ts';
-import { Cluster } from '../testing/cluster.ts';
+import { Client, read } from '../testing/client.ts';
+import { Cluster, descriptorOf } from '../testing/cluster.ts';
 import type { Rig } from '../testing/rig.ts';
 
 const HOUR_MS = 3_600_000;
@@ -66,6 +66,32 @@ test('what was lost while the node ran, and comes back in a newer version, count
   for (const rig of cluster.rigs.values()) rig.advance(HOUR_MS);
   cluster.run(8);
   assert.is(errorsOf(b).length, before, 'they agree from then on');
+});
+
+/** Two nodes, of which the first loses a record while it runs, and has it in memory no more. */
+function withoutRecord(key: string): Cluster {
+  const cluster = new Cluster(['a', 'b'], { limits: { cacheRecords: 16 } });
+  const a = cluster.rig('a');
+  a.administer({ kind: 'take-duty' });
+  for (let i = 0; i < 20; i++) Client.registered(a);
+  cluster.run(2);
+  assert.ok(a.database.delete(key));
+  return cluster;
+}
+
+test('a node that has lost its own record calls a new member without it', () => {
+  const a = withoutRecord('node/a').rig('a');
+  a.administer({ kind: 'register', descriptor: descriptorOf('c') });
+  a.advance(1000);
+  const call = a.outbox.find((each) => each.kind === 'ask' && each.peer === 'c');
+  assert.ok(call?.kind === 'ask');
+  assert.is(call.push, null);
+});
+
+test('a lease whose record is lost is not given back', () => {
+  const a = withoutRecord('lease/duty').rig('a');
+  assert.equal(read(a.administer({ kind: 'leave' })!).body, { left: 0 });
+  assert.not(a.database.has('lease/duty'));
 });
 
 test.run();
