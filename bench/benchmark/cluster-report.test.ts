@@ -40,6 +40,7 @@ const RESULT = {
   ownNonceMs: [1, 1, 1],
   foreignNonceMs: [1.5, 1.5, 9],
   equalMs: 80,
+  startMs: 1500,
   failures: [],
 } as const;
 
@@ -60,6 +61,7 @@ test('the cluster is compared with one node, a foreign nonce with an own one', (
   const text = renderCluster(RESULT);
   assert.match(text, /through 3 nodes: 60\.0 % of what one node gives/);
   assert.match(text, /0\.50 ms more at the median/);
+  assert.match(text, /3 new nodes that were started together served after 1\.50 s/);
 });
 
 test('another build is compared by what a certificate costs its servers', () => {

@@ -74,6 +74,7 @@ export function renderCluster(result: ClusterResult): string {
       `(own ${figure(own![0])}, foreign ${figure(foreign![0])}; ` +
       `p99 ${figure(own![1])}, ${figure(foreign![1])}).`,
     `After the load all digests were equal within ${figure(result.equalMs)} ms.`,
+    `${options.nodes} new nodes that were started together served after ${figure(result.startMs / 1000)} s.`,
   ];
   const legend = `Medians over ${options.rounds} interleaved rounds of ${options.seconds} s, ${options.clients} clients, plain HTTP; every request
 goes to a node at random, so all but 1 in ${options.nodes} bring a nonce of another node. others: CPU time of

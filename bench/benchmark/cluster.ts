@@ -6,10 +6,11 @@
 import { resolve } from 'node:path';
 import { startGroup } from '../database/node-group.ts';
 import { AccountKey } from '../load/account-key.ts';
+import type { AcmeClient } from '../load/acme-client.ts';
 import { ClusterNode } from '../load/cluster-node.ts';
 import { untilEqual } from '../load/cluster-status.ts';
 import { CsrPool } from '../load/csr-pool.ts';
-import { type Load, type LoadResult, openClients, runFlows } from '../load/load.ts';
+import { type Budget, type Load, type LoadResult, openClients, runFlows } from '../load/load.ts';
 import { Connection, originOf } from '../rig/connection.ts';
 import { cpuMsOf, machineCpuMs, ownCpuMs } from '../rig/process-usage.ts';
 import { openWorld, type World } from '../rig/world.ts';
@@ -39,6 +40,8 @@ export interface ClusterResult {
   readonly foreignNonceMs: readonly number[];
   /** After the load, until the digests of all nodes were the same. */
   readonly equalMs: number;
+  /** Until as many new nodes served that were started together. */
+  readonly startMs: number;
   readonly failures: readonly string[];
 }
 
@@ -50,6 +53,8 @@ interface Group {
 
 /** So many for each node: code is slow until it has run often. */
 const WARMUP_FLOWS = 2_500;
+/** In so many turns: a process that has waited for a minute has given up its compiled code. */
+const WARMUP_TURNS = 10;
 const NONCE_REQUESTS = 500;
 const NONCE_WARMUP = 100;
 const ONE_ACCOUNT: Load = { name: '1 account, 16 orders', workers: 16, accounts: 1 };
@@ -114,13 +119,17 @@ async function measureAll(
   const shared = await openClients(ONE_ACCOUNT, cluster[0]!.directoryUrl, known, origins);
   const parts: ClusterPart[] = [];
   try {
-    for (const { nodes, clients } of all) {
-      await runFlows(clients, pool, { flows: WARMUP_FLOWS * nodes.length });
+    for (let turn = 0; turn < WARMUP_TURNS; turn++) {
+      for (const { nodes, clients } of all) {
+        await runAfresh(clients, pool, { flows: (WARMUP_FLOWS * nodes.length) / WARMUP_TURNS });
+      }
     }
     for (let round = 1; round <= rounds; round++) {
       for (const part of round % 2 === 0 ? [...all].reverse() : all) {
         parts.push(
-          await measurePart(part.name, part.nodes, () => runFlows(part.clients, pool, { seconds })),
+          await measurePart(part.name, part.nodes, () =>
+            runAfresh(part.clients, pool, { seconds }),
+          ),
         );
         const { latenciesMs, elapsedMs } = parts.at(-1)!.result;
         const rate = (latenciesMs.length / (elapsedMs / 1000)).toFixed(0);
@@ -132,12 +141,40 @@ async function measureAll(
     parts.push(await measurePart(name, cluster, () => runFlows(shared, pool, { flows })));
     const equalMs = await untilEqual(cluster);
     const nonces = await measureNonces(cluster);
+    const startMs = await measureStart(world, cluster[0]!, cluster.length);
     const failures = parts.flatMap(({ name, result }) => {
       return result.failures.map((failure) => `${name}: ${failure}`);
     });
-    return { options, isInMemory: world.isInMemory, parts, ...nonces, equalMs, failures };
+    return { options, isInMemory: world.isInMemory, parts, ...nonces, equalMs, startMs, failures };
   } finally {
     for (const client of [...all.flatMap(({ clients }) => clients), ...shared]) client.reset();
+  }
+}
+
+/** A client's work stays with the node of its first nonce: one draw must not decide a whole run. */
+function runAfresh(
+  clients: readonly AcmeClient[],
+  pool: CsrPool,
+  budget: Budget,
+): Promise<LoadResult> {
+  for (const client of clients) client.reset();
+  return runFlows(clients, pool, budget);
+}
+
+/** From the start of new processes, all at once on empty databases, until the last one serves. */
+async function measureStart(world: World, sameCa: ClusterNode, count: number): Promise<number> {
+  const nodes: ClusterNode[] = [];
+  try {
+    for (let i = 0; i < count; i++) {
+      nodes.push(
+        await ClusterNode.create(world, { name: `new-${i}`, baseUrl: sameCa.baseUrl }, sameCa),
+      );
+    }
+    const startedMs = performance.now();
+    await Promise.all(nodes.map((node) => node.start(nodes.filter((other) => other !== node))));
+    return performance.now() - startedMs;
+  } finally {
+    for (const node of nodes) await node.close();
   }
 }
 
