@@ -276,10 +276,16 @@ async function serveFrom(
     stopMeasuring();
     duty();
     issuanceLog.close();
-    const drained = Object.values(servers).map((server) => drain(server, DRAIN_MS));
-    await Promise.all([engine.leave(), ...drained]);
+    // Other nodes serve in the place of one that they cannot reach: first they get what it has.
+    const left = engine.leave();
+    await Promise.all([
+      ...[servers.acme, servers.ca].map((server) => drain(server, DRAIN_MS)),
+      ...[servers.admin, servers.gossip].map((server) => left.then(() => drain(server, DRAIN_MS))),
+    ]);
     views.refusals.close();
     await audit.close();
+    // Once more, for what the last requests and the audit log have written since.
+    await engine.leave();
     // First the engine: a probe that is cut short must not be written down as a failure.
     await Promise.all([reader.close(), statistics.close()]);
     await engine.close();

@@ -64,7 +64,7 @@ const cluster = await TestCluster.start({
   pick: (below) => picks.between(0, below - 1),
 });
 
-let [passed, failed, shown] = [0, 0, 0];
+let [passed, failed, shown, shownExcused] = [0, 0, 0, 0];
 const gate = new Gate();
 const ledger = new Ledger({ isCluster: true });
 const world = {
@@ -116,10 +116,9 @@ mkdirSync(backups);
 const nemesis = new Nemesis(cluster, gate, prng, databases, backups);
 const endMs = performance.now() + seconds * 1000;
 while (performance.now() < endMs) {
-  ledger.isExcusing = true;
   let what: string;
   try {
-    what = await nemesis.strike();
+    what = await nemesis.strike(ledger);
   } catch (error) {
     what = `a fault that could not be undone: ${(error as Error).message}`;
     ledger.violations.push(what);
@@ -171,6 +170,9 @@ async function examineAll(after: string, everything: boolean): Promise<void> {
     ledger.isExcusing = false;
     ledger.violations.push((error as Error).message);
   }
+  for (const sight of ledger.excused.slice(shownExcused).slice(0, MAX_SHOWN))
+    say(`  excused: ${sight}`);
+  shownExcused = ledger.excused.length;
   const found = ledger.violations.slice(shown);
   shown = ledger.violations.length;
   for (const violation of found.slice(0, MAX_SHOWN)) say(`  VIOLATION ${violation}`);
@@ -200,7 +202,9 @@ function report(): void {
   const faults = [...nemesis.struck].map(([name, count]) => `${count} ${name}`);
   say(`faults          ${faults.length === 0 ? 'none' : faults.join(', ')}`);
   say(`acknowledged    ${ledger.certificates.size} certificates, ${revoked.length} revocations`);
-  say(`checks          ${ledger.checks}; ${ledger.excused} stale sights during faults excused`);
+  say(
+    `checks          ${ledger.checks}; ${ledger.excused.length} stale sights during faults excused`,
+  );
   say(`signed twice    ${ledger.signedTwice}: two nodes did, and one signature stays`);
   say(`made again      ${JSON.stringify(gate.troubles)}`);
   say(`equal digests   after median ${at(0.5)} ms, at most ${at(1)} ms`);

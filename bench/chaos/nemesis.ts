@@ -1,4 +1,4 @@
-// Faults on a cluster of real processes: kills, standstills, cut links, a clock that is wrong, an old
+// Faults on a cluster of real processes: stops, kills, standstills, cut links, a clock that is wrong, an old
 // backup. One at a time, each undone before it returns, so that whoever calls can examine between.
 // Invariant: which fault comes when follows from the seed; what the machine makes of it is its own.
 // Never here: judging.
@@ -7,6 +7,7 @@ import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Gate } from '../crash/gate.ts';
+import type { Ledger } from '../crash/ledger.ts';
 import type { Prng } from '../crash/prng.ts';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
 import { type TestCluster, untilReady } from './cluster.ts';
@@ -15,10 +16,13 @@ import type { DatabaseKind } from './databases.ts';
 interface Fault {
   readonly name: string;
   readonly weight: number;
+  /** No node is without what another has told a client, so nothing that clients see is excused. */
+  readonly isOrderly?: true;
   readonly strike: (nemesis: Nemesis) => Promise<string>;
 }
 
 const FAULTS: readonly Fault[] = [
+  { name: 'restart', weight: 25, isOrderly: true, strike: (nemesis) => nemesis.restart() },
   { name: 'kill', weight: 30, strike: (nemesis) => nemesis.kill([]) },
   { name: 'kill all', weight: 5, strike: (nemesis) => nemesis.killAll() },
   { name: 'standstill', weight: 15, strike: (nemesis) => nemesis.standStill() },
@@ -56,11 +60,21 @@ export class Nemesis {
   }
 
   /** One fault from its beginning to its end; what was done. */
-  async strike(): Promise<string> {
+  async strike(ledger: Pick<Ledger, 'isExcusing'>): Promise<string> {
     let at = this.#prng.between(0, FAULTS.reduce((sum, { weight }) => sum + weight, 0) - 1);
     const fault = FAULTS.find(({ weight }) => (at -= weight) < 0)!;
+    ledger.isExcusing = !fault.isOrderly;
     this.struck.set(fault.name, (this.struck.get(fault.name) ?? 0) + 1);
     return `${fault.name} ${await fault.strike(this)}`;
+  }
+
+  /** SIGTERM, some time, and another process; the balancer is not told. */
+  async restart(): Promise<string> {
+    const node = this.#pick();
+    const downMs = this.#prng.between(DOWN_MS.low, DOWN_MS.high);
+    await this.#cluster.nodes[node]!.stop();
+    await this.#restart(node, downMs, [], async () => {});
+    return `of node ${node}, down for ${downMs} ms`;
   }
 
   /** SIGKILL, some time, and another process. */

@@ -75,10 +75,10 @@ export class Ledger {
   readonly #orderOfCertificate = new Map<string, string>();
   /**
    * While parts of a cluster cannot speak with each other a client may be shown what is behind, or
-   * nothing; what counts then is only what it was told. Such sights are counted and excused.
+   * nothing; what counts then is only what it was told. Such sights are noted and excused.
    */
   isExcusing = false;
-  #excused = 0;
+  readonly excused: string[] = [];
   #checks = 0;
   readonly #isCluster: boolean;
   readonly #signedTwice = new Set<string>();
@@ -98,16 +98,11 @@ export class Ledger {
     return this.#checks;
   }
 
-  /** Sights that would have been violations had the nodes been able to speak. */
-  get excused(): number {
-    return this.#excused;
-  }
-
   /** One comparison; what it found to be wrong is kept. */
   check(isRight: boolean, what: () => string): void {
     this.#checks++;
     if (isRight) return;
-    if (this.isExcusing) this.#excused++;
+    if (this.isExcusing) this.excused.push(what());
     else this.violations.push(what());
   }
 

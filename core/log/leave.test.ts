@@ -1,4 +1,4 @@
-// What becomes of the log when the node that writes it stops.
+// What becomes of its last records, and of the log, when a node stops.
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -26,6 +26,17 @@ function clusterOf(names: readonly string[]): Cluster {
   cluster.run(6);
   return cluster;
 }
+
+test('a node that has no work to leave hands over its last records all the same', () => {
+  const cluster = new Cluster(['a', 'b', 'c']);
+  issue(cluster.rig('a'), 'last.test');
+  const held = (name: string): number =>
+    cluster.rig(name).select({ kind: 'certificate', limit: 9 }).length;
+  assert.equal(['b', 'c'].map(held), [0, 0]);
+  const { body } = cluster.rig('a').administer({ kind: 'leave' })!;
+  assert.equal(JSON.parse(String(body)), { left: 0 });
+  assert.equal(['b', 'c'].map(held), [1, 1]);
+});
 
 test('when the node that writes stops in order, another one goes on within seconds', () => {
   for (const isAsked of [true, false]) {

@@ -1,15 +1,15 @@
 // A node that is about to stop gives back what it does for the whole cluster, the write slot of the log and
 // the duty of telling people, and the orders that it works on, such as those that wait for the log. Others
 // take that over at once, and not when its leases lapse. Challenges stay: some are a mail that was sent.
-// Invariant: nothing rests on it. If nobody hears of it, or an older version does, the leases lapse as
+// And it hands over all that it has written: clients go on at other nodes, and this one may never come back.
+// Invariant: it ends in time. If nobody hears of it, or an older version does, the leases lapse as
 // those of a node that has died. Never here: stopping.
 
 import type { Cluster } from '../cluster/cluster.ts';
-import { DUTY } from '../cluster/duty.ts';
 import type { WebResponse } from '../contract/effect.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { RecordKey } from '../record/record.ts';
-import { covers } from '../replica/version-vector.ts';
+import { covers, EMPTY_VECTOR } from '../replica/version-vector.ts';
 import { done } from '../step/command-answer.ts';
 import type { Transaction } from '../step/transaction.ts';
 import type { Keeper } from './work.ts';
@@ -19,36 +19,29 @@ interface Leaving {
   /** How many leases were given back. */
   readonly left: number;
   readonly untilMonoMs: number;
-  /** The number of the last event that they have to know. */
-  readonly seq: number | undefined;
 }
 
-/** Answers once all members that can be reached know, or after some time. */
+/** Answers once all members that can be reached have all its events, or after some time. */
 export function leave(
   tx: Transaction,
   keeper: Keeper | undefined,
   cluster: Cluster | undefined,
 ): { readonly response: WebResponse } | { readonly wait: { key: RecordKey; ms: number } } {
   const { memory, now, replica } = tx;
-  const before = memory.note as Leaving | undefined;
-  if (cluster === undefined) return { response: done({ left: 0 }) };
-  if (before === undefined) {
-    const left = giveBack(tx, keeper, cluster);
-    if (left === 0) return { response: done({ left }) };
-    const untilMonoMs = now.monoMs + LIMITS.leaveMs;
-    memory.note = { left, untilMonoMs, seq: undefined } satisfies Leaving;
-  } else {
-    const { left, untilMonoMs, seq = replica.seq } = before;
-    memory.note = { left, untilMonoMs, seq } satisfies Leaving;
-    const { membership, rounds } = cluster;
-    const isKnown = membership.peers.every((peer) => {
-      const seen = rounds.seenBy(peer);
-      const isThere = rounds.isReachable(peer) && seen !== undefined;
-      return !isThere || covers(seen, { origin: replica.origin, seq });
-    });
-    if (isKnown || now.monoMs >= untilMonoMs) return { response: done({ left }) };
-  }
-  return { wait: { key: DUTY, ms: LIMITS.waitCheckMs } };
+  if (cluster === undefined || cluster.membership.isRemoved) return { response: done({ left: 0 }) };
+  memory.note ??= {
+    left: giveBack(tx, keeper, cluster),
+    untilMonoMs: now.monoMs + LIMITS.leaveMs,
+  } satisfies Leaving;
+  const { left, untilMonoMs } = memory.note as Leaving;
+  const { membership, rounds, catchUp } = cluster;
+  const last = { origin: replica.origin, seq: replica.seq + tx.drafts.size };
+  const isKnown = membership.peers.every((peer) => {
+    return !rounds.isReachable(peer) || covers(rounds.seenBy(peer) ?? EMPTY_VECTOR, last);
+  });
+  if (isKnown || now.monoMs >= untilMonoMs) return { response: done({ left }) };
+  // A wave calls them at once, also from a node that begins no rounds.
+  return { wait: { key: catchUp.enter(), ms: untilMonoMs - now.monoMs } };
 }
 
 /** Answers how many leases it had. */

@@ -98,6 +98,7 @@ export class Engine {
   #policy: Policy;
   #running: Running | undefined;
   #closed = false;
+  #leaving: Promise<unknown> | undefined;
   /** Certificates of ours that are in no database yet. */
   readonly #unrecorded: OwnCertificate[] = [];
   #fault = 'starting';
@@ -131,7 +132,7 @@ export class Engine {
   /** Undefined when the node is ready, else why it is not. */
   get fault(): string | undefined {
     if (this.#running === undefined) return this.#fault;
-    return this.#running.node.unready ?? this.#clockFault;
+    return this.#leaving ? 'stopping' : (this.#running.node.unready ?? this.#clockFault);
   }
 
   /** What the database or the peers said, for operators: it names hosts, and is nothing for clients. */
@@ -161,8 +162,7 @@ export class Engine {
     if (cluster === undefined) return 'alone';
     if (this.#running?.membership === undefined) return 'stopped';
     const { driver, membership } = this.#running;
-    const { channel, calls, clusterSecret } = membership;
-    return { channel, calls, clusterSecret, driver, settings: cluster.settings };
+    return { driver, leaving: this.#leaving, settings: cluster.settings, ...membership };
   };
 
   /** What operators are answered with. */
@@ -218,9 +218,10 @@ export class Engine {
     this.#running?.driver.submit({ kind: 'configure', policy: current, peers });
   }
 
-  /** The node is about to stop: others go on with what it does for all. It goes on serving. */
+  /** The node is about to stop: others get its work and its records, and keep their requests. */
   async leave(): Promise<void> {
-    await this.#running?.driver.administer({ kind: 'leave' });
+    this.#leaving = this.#running?.driver.administer({ kind: 'leave' });
+    await this.#leaving;
   }
 
   /** Finishes what was acknowledged and lets go of the database. */

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { refuse } from '../../io/channel/refusal.ts';
+import type { OperatorView } from '../node/engine.ts';
 import { AcmeClient, type Reply } from '../testing/acme-client.ts';
 import { type Member, until } from '../testing/member.ts';
 import { type Start, withMembers } from '../testing/members.ts';
@@ -145,6 +146,21 @@ test('while a node is killed and started again, flows go on and end well', async
     await more(10);
     isOver = true;
     await Promise.all(work);
+  });
+});
+
+test('a node that is leaving takes no requests of others, who have all that it wrote', async () => {
+  await withMembers(async (start) => {
+    const [a, b] = (await three(start)) as [Member, Member];
+    const client = new AcmeClient();
+    await client.register(a);
+    await client.certificate(() => a, 'last.test');
+    await a.engine.leave();
+    assert.is(a.engine.fault, 'stopping');
+    const { records } = b.engine.operator() as Exclude<OperatorView, 'stopped'>;
+    assert.is((await records.select({ kind: 'certificate', limit: 9 })).length, 1);
+    await client.certificate(() => b, 'next.test');
+    assert.equal(Object.keys(relays(b)), ['not taken']);
   });
 });
 
