@@ -26,9 +26,9 @@ const MAY_IMPORT: { readonly [F in Folder]: readonly Folder[] } = {
  * folder itself.
  */
 const ROOMS: { readonly [top: string]: string } = {
-  core: '. acme operator log cluster gossip object web step contract replica record lib',
+  core: '. acme operator issuance-log cluster gossip object web step contract replica record lib',
   io: 'driver store channel identity config validate config/setting files crypto .',
-  server: '. cli console welcome http admin duty records node peer log ca x509 host',
+  server: '. cli console welcome http admin duty records node peer issuance-log ca x509 host',
   sim: 'cli viewer mutants scenario . trace promise check actor world plan exhaustive lib',
   bench: 'deploy benchmark interop chaos crash database load rig',
 };

@@ -72,9 +72,9 @@ const NONE = [
       'core/gossip/disputes.ts',
       'core/cluster/redeem.ts takeRedemption plain readAnswer',
       'core/cluster/spend.ts answerRedemption',
-      'core/log/message.ts',
-      'core/log/polls.ts answerPoll isFair',
-      'core/log/presentation.ts',
+      'core/issuance-log/message.ts',
+      'core/issuance-log/polls.ts answerPoll isFair',
+      'core/issuance-log/presentation.ts',
       'core/replica/receive.ts promote expectedListing',
     ],
   },
@@ -97,8 +97,8 @@ const NONE = [
       'core/gossip/membership.ts hasRoomFor isNewRefusal',
       'core/gossip/upkeep.ts purgePage positionOf',
       'core/lib/bloom-filter.ts',
-      'core/log/composed.ts composed',
-      'core/log/issuance-log.ts awaitOrder',
+      'core/issuance-log/composed.ts composed',
+      'core/issuance-log/issuance-log.ts awaitOrder',
       'core/node.ts #tick',
       'core/object/rates.ts waitMs #add',
       'core/object/reuse.ts',
@@ -208,8 +208,8 @@ const NONE = [
     of: ['core/contract/issuance.ts'],
   },
   {
-    why: 'A file beside the key of the log that cannot be written: core/log/issuance-log.test.ts.',
-    of: ['core/log/work.ts begin'],
+    why: 'A file beside the key of the log that cannot be written: core/issuance-log/issuance-log.test.ts.',
+    of: ['core/issuance-log/work.ts begin'],
     text: /^save/,
   },
   {
@@ -221,13 +221,13 @@ const NONE = [
     of: ['core/acme/compromise.ts noteCompromises'],
   },
   {
-    why: 'A node that works alone with a log that another one has founded: core/log/issuance-log.test.ts and status.test.ts.',
-    of: ['core/log/work.ts begin', 'core/log/status.ts voterOf'],
+    why: 'A node that works alone with a log that another one has founded: core/issuance-log/issuance-log.test.ts and status.test.ts.',
+    of: ['core/issuance-log/work.ts begin', 'core/issuance-log/status.ts voterOf'],
     text: /standStill|^reason = LOST/,
   },
   {
-    why: 'A proof that is wrong, and numbers that only long logs need: core/log/proof.test.ts, entry.test.ts and tiles.test.ts.',
-    of: ['core/log/proof.ts', 'core/log/entry.ts', 'core/log/tiles.ts'],
+    why: 'A proof that is wrong, and numbers that only long logs need: core/issuance-log/proof.test.ts, entry.test.ts and tiles.test.ts.',
+    of: ['core/issuance-log/proof.ts', 'core/issuance-log/entry.ts', 'core/issuance-log/tiles.ts'],
   },
   {
     why: 'A peer that is left alone because it has wanted everything in full 33 times in a row: core/gossip/vocabulary.test.ts.',
@@ -246,7 +246,7 @@ const NONE = [
   },
   {
     why: 'A row that is lost under a running process; in worlds disks lose rows between two processes: core/gossip/lost-records.test.ts.',
-    of: ['core/gossip/exchange.ts pushOf', 'core/log/leave.ts giveBack'],
+    of: ['core/gossip/exchange.ts pushOf', 'core/leave.ts giveBack'],
     text: /^return (null|false);$/,
   },
   {

@@ -13,8 +13,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { issuerOf } from '../../core/contract/descriptor.ts';
-import { inclusionProof } from '../../core/log/proof.ts';
-import type { LogStanding } from '../../core/log/status.ts';
+import { inclusionProof } from '../../core/issuance-log/proof.ts';
+import type { LogStanding } from '../../core/issuance-log/status.ts';
 import { Node } from '../../core/node.ts';
 import type { Record } from '../../core/record/record.ts';
 import { changedFacts, replicaFrom } from '../../core/replica/facts.ts';
@@ -25,8 +25,8 @@ import { entropy } from '../../io/host.ts';
 import { LogReader } from '../../io/store/log-reader.ts';
 import { openSqlite } from '../../io/store/sql/sqlite.ts';
 import type { Store } from '../../io/store/store.ts';
-import { storedProof } from '../../server/log/stored-proof.ts';
-import { growthProof } from '../../server/log/witness.ts';
+import { storedProof } from '../../server/issuance-log/stored-proof.ts';
+import { growthProof } from '../../server/issuance-log/witness.ts';
 import type { LogBenchOptions } from './options.ts';
 
 export interface LogReading {

@@ -3,9 +3,9 @@
 import { createHash } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { numbered } from '../../core/log/testing/memory-tiles.ts';
+import { numbered } from '../../core/issuance-log/testing/memory-tiles.ts';
 import { fromPem } from '../../io/files/pem.ts';
-import { ServedLog } from '../../server/log/testing/served-log.ts';
+import { ServedLog } from '../../server/issuance-log/testing/served-log.ts';
 import { originOf, provenHash, readAuthority } from './mtc-certificate.ts';
 import { isPartOf, leafHash, type Read, readLog, type TiledLog, treeHash } from './tiled-log.ts';
 

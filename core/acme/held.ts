@@ -4,7 +4,7 @@
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Leases } from '../cluster/leases.ts';
 import type { Policy } from '../contract/policy.ts';
-import type { Keeper } from '../log/work.ts';
+import type { Keeper } from '../issuance-log/work.ts';
 import type { Rates } from '../object/rates.ts';
 import type { ReusableAuthorizations } from '../object/reuse.ts';
 import type { NonceBook } from '../web/nonce.ts';

@@ -58,7 +58,7 @@ export type Effect =
       readonly local?: readonly Record[];
       /**
        * Goes into the small file beside the log's key, once the rest is durable and before whatever
-       * comes next: see core/log/beside-key.ts.
+       * comes next: see core/issuance-log/beside-key.ts.
        */
       readonly besideKey?: string | undefined;
     }

@@ -94,10 +94,10 @@ export type CaCommand =
 /** The shell asks whether this node does what one does for all: see core/cluster/duty.ts. */
 export type DutyCommand = { readonly kind: 'take-duty' };
 
-/** This process is about to stop: see core/log/leave.ts. */
+/** This process is about to stop: see core/issuance-log/leave.ts. */
 export type LeaveCommand = { readonly kind: 'leave' };
 
-/** How the issuance log stands: see core/log/status.ts. */
+/** How the issuance log stands: see core/issuance-log/status.ts. */
 export type LogCommand = { readonly kind: 'log-status' };
 
 /** What operators were told of, or what is over: see core/cluster/notices.ts. */

@@ -1,7 +1,7 @@
 // The issuance log between core and host: what the log is, and what its key has to sign.
 // Invariant: every node signs for itself, and only for batches that a majority has on disk; equal
-// sizes have equal hashes on all nodes. Never here: entries (core/log/entry.ts), how the log lies in
-// a database (core/log/rows.ts), signatures.
+// sizes have equal hashes on all nodes. Never here: entries (core/issuance-log/entry.ts), how the log lies in
+// a database (core/issuance-log/rows.ts), signatures.
 
 /** What records call the CA that issues through the log; beside a log no configured CA has this id. */
 export const LOG_CA = 'log';
@@ -21,7 +21,7 @@ export interface LogPolicy {
   /** How often the log grows, when there is something for it. */
   readonly intervalMs: number;
   /**
-   * What the small file beside the log's key says, if there is one: see core/log/beside-key.ts. It is
+   * What the small file beside the log's key says, if there is one: see core/issuance-log/beside-key.ts. It is
    * read when this policy is put in force, and whenever a node starts under it.
    */
   readonly besideKey?: string;

@@ -3,7 +3,7 @@
 // Invariant: a setting that has no effect is told of, and never refused. Never here: opening the log.
 
 import { dirname, join, resolve } from 'node:path';
-import { readTrustAnchorId } from '../../core/log/trust-anchor.ts';
+import { readTrustAnchorId } from '../../core/issuance-log/trust-anchor.ts';
 import { quote } from './error.ts';
 import type { Path } from './locate.ts';
 import type { Violation } from './relations.ts';

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { batchKey, loggedText } from '../../core/log/rows.ts';
+import { batchKey, loggedText } from '../../core/issuance-log/rows.ts';
 import { NO_EVENT, type Record } from '../../core/record/record.ts';
 import { LogReader } from './log-reader.ts';
 import { MemoryStore } from './memory.ts';

@@ -2,7 +2,7 @@
 // Invariant: reads a few rows at a time, however long the log is; a row that is not there yet is
 // undefined. Never here: HTTP, formats of the drafts, writing.
 
-import { FORMAT } from '../../core/log/format.ts';
+import { FORMAT } from '../../core/issuance-log/format.ts';
 import {
   batchesFrom,
   type Checkpoint,
@@ -14,7 +14,7 @@ import {
   placeOf,
   tileHashes,
   tileKey,
-} from '../../core/log/rows.ts';
+} from '../../core/issuance-log/rows.ts';
 import type { Store } from './store.ts';
 
 export class LogReader {

@@ -1,22 +1,22 @@
 // What operators can ask about the issuance log: which certificates this node has, and which stand where.
-// The log itself is for everybody (server/log/pages.ts); names of hosts are not.
+// The log itself is for everybody (server/issuance-log/pages.ts); names of hosts are not.
 // Invariant: an answer is some hundred certificates at most. Never here: judging the log.
 
+import { FORMAT } from '../../core/issuance-log/format.ts';
+import { serialOf } from '../../core/issuance-log/rows.ts';
+import type { LogStanding } from '../../core/issuance-log/status.ts';
+import { entryHash } from '../../core/issuance-log/tree-hash.ts';
 import { toBase64 } from '../../core/lib/bytes.ts';
-import { FORMAT } from '../../core/log/format.ts';
-import { serialOf } from '../../core/log/rows.ts';
-import type { LogStanding } from '../../core/log/status.ts';
-import { entryHash } from '../../core/log/tree-hash.ts';
 import { certificateMade } from '../../core/object/records.ts';
 import type { Record } from '../../core/record/record.ts';
 import { refusal } from '../../core/step/command-answer.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import type { LogReader } from '../../io/store/log-reader.ts';
 import type { Reader } from '../../io/store/reader.ts';
-import { entriesFor } from '../log/certificate-proof.ts';
-import { readCheckpoint } from '../log/checkpoint.ts';
-import { readNote } from '../log/note.ts';
-import { widthIn } from '../log/resources.ts';
+import { entriesFor } from '../issuance-log/certificate-proof.ts';
+import { readCheckpoint } from '../issuance-log/checkpoint.ts';
+import { readNote } from '../issuance-log/note.ts';
+import { widthIn } from '../issuance-log/resources.ts';
 import type { CosignerStatus } from '../node/cosigners.ts';
 import { findCertificates, serialIn } from '../records/certificates.ts';
 import { attempt } from '../x509/refusal.ts';

@@ -1,6 +1,6 @@
 // `akamu log create`: makes the key of an issuance log on one node of a cluster that has none yet.
 // Invariant: nothing is replaced, and the running node of this host founds the log. Never here: what
-// the log does with it (server/log).
+// the log does with it (server/issuance-log).
 
 import { randomBytes } from 'node:crypto';
 import { chownSync, statSync } from 'node:fs';
@@ -8,8 +8,8 @@ import { dirname } from 'node:path';
 import { logKeyFile } from '../../io/config/log-settings.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { shellWord } from '../../io/printable.ts';
-import { votesFile } from '../log/beside-key.ts';
-import { makeLogKey } from '../log/key-file.ts';
+import { votesFile } from '../issuance-log/beside-key.ts';
+import { makeLogKey } from '../issuance-log/key-file.ts';
 import { askAdmin } from './admin-client.ts';
 import type { ExitCode, OptionValues, World } from './command.ts';
 import { requireThisHost } from './remote.ts';

@@ -1,24 +1,24 @@
 // `akamu log verify`: follows the issuance log of a CA as somebody who trusts nothing but its anchor.
 // Invariant: what was seen is remembered only when all was good; a fault is told with what to do, and
-// exits with 1. Never here: how a log is proven (server/log/audit.ts).
+// exits with 1. Never here: how a log is proven (server/issuance-log/audit.ts).
 
 import { writeFileSync } from 'node:fs';
+import type { LogStanding } from '../../core/issuance-log/status.ts';
+import { entryHash } from '../../core/issuance-log/tree-hash.ts';
+import { logIdOf, nameOf } from '../../core/issuance-log/trust-anchor.ts';
 import { equalBytes, fromBase64 } from '../../core/lib/bytes.ts';
-import type { LogStanding } from '../../core/log/status.ts';
-import { entryHash } from '../../core/log/tree-hash.ts';
-import { logIdOf, nameOf } from '../../core/log/trust-anchor.ts';
 import type { Config } from '../../io/config/index.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { shellWord } from '../../io/printable.ts';
 import type { KnownCertificate } from '../admin/log.ts';
 import { readCertFile } from '../ca/checks.ts';
-import { auditLog, type Look, type Passage, signedCheckpoint } from '../log/audit.ts';
-import { entriesFor } from '../log/certificate-proof.ts';
-import { LogFault } from '../log/fault.ts';
-import { readSeen, type Seen, writeSeen } from '../log/seen.ts';
-import { openSource } from '../log/source.ts';
-import { WantedEntries } from '../log/wanted.ts';
+import { auditLog, type Look, type Passage, signedCheckpoint } from '../issuance-log/audit.ts';
+import { entriesFor } from '../issuance-log/certificate-proof.ts';
+import { LogFault } from '../issuance-log/fault.ts';
+import { readSeen, type Seen, writeSeen } from '../issuance-log/seen.ts';
+import { openSource } from '../issuance-log/source.ts';
+import { WantedEntries } from '../issuance-log/wanted.ts';
 import type { Certificate } from '../x509/certificate.ts';
 import { findExtension, readBasicConstraints } from '../x509/extension-reader.ts';
 import { attempt } from '../x509/refusal.ts';

@@ -5,14 +5,14 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { domainToASCII } from 'node:url';
+import { readEntry } from '../../core/issuance-log/entry.ts';
+import { FORMAT } from '../../core/issuance-log/format.ts';
 import { equalBytes, fromBase64 } from '../../core/lib/bytes.ts';
-import { readEntry } from '../../core/log/entry.ts';
-import { FORMAT } from '../../core/log/format.ts';
 import type { Config } from '../../io/config/index.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { plainJson, printable } from '../../io/printable.ts';
 import type { KnownEntry } from '../admin/log.ts';
-import { entriesFor } from '../log/certificate-proof.ts';
+import { entriesFor } from '../issuance-log/certificate-proof.ts';
 import { parseCertificate } from '../x509/certificate.ts';
 import { findExtension, readAltNames } from '../x509/extension-reader.ts';
 import { readLogEntry } from '../x509/log-entry.ts';

@@ -19,7 +19,7 @@ import { checkIssuing, readCertFile, readKeyFile } from '../ca/checks.ts';
 import { caPaths } from '../ca/config.ts';
 import { loadIfPresent } from '../ca/files.ts';
 import { listenerDoubts } from '../http/tls.ts';
-import { readLogKey } from '../log/key-file.ts';
+import { readLogKey } from '../issuance-log/key-file.ts';
 import { rootFiles } from '../node/attestation.ts';
 import { cosignerIn } from '../node/cosigners.ts';
 

@@ -3,7 +3,7 @@
 // Invariant: names that clients chose stand in lines of their own and never in a title.
 // Never here: who is told, and whether he was told before.
 
-import type { LogStanding } from '../../core/log/status.ts';
+import type { LogStanding } from '../../core/issuance-log/status.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Room } from '../host/disk.ts';
 import type { OperatorSide } from '../node/engine.ts';

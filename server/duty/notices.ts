@@ -5,7 +5,7 @@
 
 import { toldIn } from '../../core/cluster/notices.ts';
 import { LIMITS } from '../../core/contract/limits.ts';
-import type { LogStanding } from '../../core/log/status.ts';
+import type { LogStanding } from '../../core/issuance-log/status.ts';
 import type { Config } from '../../io/config/index.ts';
 import type { Log } from '../../io/log.ts';
 import type { Reader } from '../../io/store/reader.ts';

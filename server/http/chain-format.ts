@@ -5,8 +5,8 @@
 // Never here: which certificates a chain has.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
-import { uint, vector } from '../../core/log/presentation.ts';
-import { encodeTrustAnchorId } from '../../core/log/trust-anchor.ts';
+import { uint, vector } from '../../core/issuance-log/presentation.ts';
+import { encodeTrustAnchorId } from '../../core/issuance-log/trust-anchor.ts';
 import { fromPem, toPem } from '../../io/files/pem.ts';
 import { parseCertificate } from '../x509/certificate.ts';
 import { authorityIn } from '../x509/log-authority.ts';

@@ -3,9 +3,9 @@ import type { AddressInfo } from 'node:net';
 import { gunzipSync } from 'node:zlib';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { numbered } from '../../core/log/testing/memory-tiles.ts';
-import type { LogView } from '../log/pages.ts';
-import { ServedLog } from '../log/testing/served-log.ts';
+import { numbered } from '../../core/issuance-log/testing/memory-tiles.ts';
+import type { LogView } from '../issuance-log/pages.ts';
+import { ServedLog } from '../issuance-log/testing/served-log.ts';
 import { withLog } from './log-route.ts';
 
 interface Reply {

@@ -1,12 +1,12 @@
 // The way of requests for the log, past the core: they ask for nothing but rows of the database.
 // Invariant: only so many are answered at a time, so that auditors never slow down who wants a
-// certificate. Never here: what the log answers (server/log/pages.ts).
+// certificate. Never here: what the log answers (server/issuance-log/pages.ts).
 
 import type { IncomingMessage, RequestListener } from 'node:http';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import type { WebResponse } from '../../core/contract/effect.ts';
-import { AWAY, answerTo, isLogPath, type LogView } from '../log/pages.ts';
+import { AWAY, answerTo, isLogPath, type LogView } from '../issuance-log/pages.ts';
 import { USE_GET } from './admin.ts';
 import { type Observer, send } from './http.ts';
 

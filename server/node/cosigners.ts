@@ -1,7 +1,7 @@
 // Has outside cosigners sign the checkpoints of this node (c2sp.org/tlog-witness). They are what finds a
 // log that was forked with its own key.
 // Invariant: the log never waits for them; a checkpoint that they have yet to sign is served without
-// their lines. Never here: what is said to them (server/log/witness.ts).
+// their lines. Never here: what is said to them (server/issuance-log/witness.ts).
 
 import type { Config } from '../../io/config/index.ts';
 import { trustAnchorIdOf } from '../../io/config/log-settings.ts';
@@ -10,10 +10,15 @@ import type { Log } from '../../io/log.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { printable } from '../../io/printable.ts';
 import type { LogReader } from '../../io/store/log-reader.ts';
-import { readCheckpoint } from '../log/checkpoint.ts';
-import type { Cosigner } from '../log/cosignature.ts';
-import { readNote } from '../log/note.ts';
-import { addCheckpointBody, cosignaturesIn, growthProof, readCosigner } from '../log/witness.ts';
+import { readCheckpoint } from '../issuance-log/checkpoint.ts';
+import type { Cosigner } from '../issuance-log/cosignature.ts';
+import { readNote } from '../issuance-log/note.ts';
+import {
+  addCheckpointBody,
+  cosignaturesIn,
+  growthProof,
+  readCosigner,
+} from '../issuance-log/witness.ts';
 import { PeerClient, type PeerResponse } from '../peer/https-client.ts';
 
 interface Witness {

@@ -5,7 +5,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type Config, readConfig } from '../../io/config/index.ts';
 import type { Log, LogFields } from '../../io/log.ts';
-import { answerTo, LOG_PATH } from '../log/pages.ts';
+import { answerTo, LOG_PATH } from '../issuance-log/pages.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { BASE_URL, Member, until } from '../testing/member.ts';
 import { LogUpkeep } from './log-upkeep.ts';

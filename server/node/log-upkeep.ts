@@ -12,7 +12,7 @@ import type { Log } from '../../io/log.ts';
 import type { LogReader } from '../../io/store/log-reader.ts';
 import type { Store } from '../../io/store/store.ts';
 import type { OpenedCa } from '../ca/ca.ts';
-import { FolderFault, folderFault } from '../log/folder.ts';
+import { FolderFault, folderFault } from '../issuance-log/folder.ts';
 import type { Engine } from './engine.ts';
 import { foundLog, keepLog, type NodeLog, openNodeLog, requireLogKey } from './node-log.ts';
 

@@ -27,7 +27,7 @@ import { listen } from '../http/listen.ts';
 import { exposition, watchCore } from '../http/meter.ts';
 import { Refusals } from '../http/refusals.ts';
 import { speakTlsToo } from '../http/tls-too.ts';
-import { BesideKey } from '../log/beside-key.ts';
+import { BesideKey } from '../issuance-log/beside-key.ts';
 import { AuditFile } from '../node/audit-file.ts';
 import { AuditLog } from '../node/audit-log.ts';
 import { Engine } from '../node/engine.ts';

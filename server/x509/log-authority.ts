@@ -3,9 +3,9 @@
 // Invariant: it is a function of id, key and URL, so every node of a cluster has the same octets,
 // whenever it makes them. Never here: files, the log.
 
+import { FORMAT } from '../../core/issuance-log/format.ts';
+import { encodeTrustAnchorId, readTrustAnchorId } from '../../core/issuance-log/trust-anchor.ts';
 import type { Reading } from '../../core/lib/json.ts';
-import { FORMAT } from '../../core/log/format.ts';
-import { encodeTrustAnchorId, readTrustAnchorId } from '../../core/log/trust-anchor.ts';
 import { bitString, characterString, integer, sequence, setOf, TAG } from '../../io/crypto/der.ts';
 import { childrenOf, DerReader, readDer, textOf, unsignedOf } from '../../io/crypto/der-reader.ts';
 import { encodeTbs, parseCertificate } from './certificate.ts';

@@ -2,7 +2,7 @@
 // Invariant: one row per identifier. Never here: what an identifier's parameters look like.
 
 import type { DottedOid } from '../../core/contract/issuance.ts';
-import { FORMAT } from '../../core/log/format.ts';
+import { FORMAT } from '../../core/issuance-log/format.ts';
 import { objectIdentifier } from '../../io/crypto/der.ts';
 
 export const OID = {

@@ -1,12 +1,12 @@
 // The issuance log as it lies on simulated disks, for the checkers of its promises.
 // Invariant: reads what is durable and nothing else. Never here: judging.
 
-import { hasLostVotes, leftAt } from '../../core/log/beside-key.ts';
-import type { DurableVotes } from '../../core/log/issuance-log.ts';
-import { tileHashes, tileKey } from '../../core/log/rows.ts';
-import type { Tiles } from '../../core/log/tiles.ts';
-import type { Sha256 } from '../../core/log/tree-hash.ts';
-import { type Batch, firstVotes, remembers, type Votes } from '../../core/log/votes.ts';
+import { hasLostVotes, leftAt } from '../../core/issuance-log/beside-key.ts';
+import type { DurableVotes } from '../../core/issuance-log/issuance-log.ts';
+import { tileHashes, tileKey } from '../../core/issuance-log/rows.ts';
+import type { Tiles } from '../../core/issuance-log/tiles.ts';
+import type { Sha256 } from '../../core/issuance-log/tree-hash.ts';
+import { type Batch, firstVotes, remembers, type Votes } from '../../core/issuance-log/votes.ts';
 import type { Record } from '../../core/record/record.ts';
 import type { Changes, DiskView } from '../world/observation.ts';
 import type { NodeView, WorldView } from '../world/world.ts';

@@ -3,14 +3,14 @@
 // Invariant: voters and events are values; equal content has the same id, so a step already taken
 // is looked up. Never here: which events there are (log-world.ts).
 
-import { forgetful, type Votes } from '../../core/log/votes.ts';
+import { forgetful, type Votes } from '../../core/issuance-log/votes.ts';
 import {
   type SlotEffect,
   type SlotInput,
   startSlot,
   step,
   type WriteSlot,
-} from '../../core/log/write-slot.ts';
+} from '../../core/issuance-log/write-slot.ts';
 
 export interface SmallVoter {
   readonly id: number;

@@ -4,8 +4,8 @@
 // Invariant: a message is left out only if its arrival changes nothing any more, or only forbids what
 // could happen without it. Never here: what must hold (log.ts).
 
-import { agrees, type Batch, firstVotes, remembers } from '../../core/log/votes.ts';
-import type { SlotInput } from '../../core/log/write-slot.ts';
+import { agrees, type Batch, firstVotes, remembers } from '../../core/issuance-log/votes.ts';
+import type { SlotInput } from '../../core/issuance-log/write-slot.ts';
 import type { LogEvent, SmallVoter, Voters } from './log-voter.ts';
 
 export interface SmallLog {

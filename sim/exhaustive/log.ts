@@ -4,8 +4,8 @@
 // Invariant: the result is a function of the world and the engine.
 // Never here: what can happen (log-world.ts).
 
-import { remembers } from '../../core/log/votes.ts';
-import type { SlotInput } from '../../core/log/write-slot.ts';
+import { remembers } from '../../core/issuance-log/votes.ts';
+import type { SlotInput } from '../../core/issuance-log/write-slot.ts';
 import { SOUND_VOTER, type VoterEngine, Voters } from './log-voter.ts';
 import {
   firstLog,

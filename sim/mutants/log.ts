@@ -2,8 +2,8 @@
 // what is signed.
 // Invariant and never here: see mutant.ts.
 
+import { IssuanceLog } from '../../core/issuance-log/issuance-log.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { IssuanceLog } from '../../core/log/issuance-log.ts';
 import type { Options } from '../plan/options.ts';
 import {
   AS_IT_IS,

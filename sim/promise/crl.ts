@@ -5,8 +5,8 @@
 // Sees: lists made too early, a number that repeats, stale lists. Cannot see: lists whose form it
 // does not know (real DER), that of the log's CA. Excuses: a disk that somebody exchanged.
 
+import { serialAt } from '../../core/issuance-log/rows.ts';
 import { fromBase64Url, fromUtf8 } from '../../core/lib/bytes.ts';
-import { serialAt } from '../../core/log/rows.ts';
 import { rung } from '../../core/object/records.ts';
 import { bodyOf, factsOf, problemOf } from '../actor/exchange-facts.ts';
 import { serialIn } from '../actor/serial-number.ts';

@@ -3,8 +3,8 @@
 // Sees: a node that has something else signed than what it holds, and a log that changes. Cannot see:
 // real signatures. Excuses nothing.
 
+import { consistencyProof, isConsistent } from '../../core/issuance-log/proof.ts';
 import { equalBytes } from '../../core/lib/bytes.ts';
-import { consistencyProof, isConsistent } from '../../core/log/proof.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { tilesOn, votesOn } from '../check/log-state.ts';
 import { nodeStory } from '../check/story.ts';

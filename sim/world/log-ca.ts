@@ -4,12 +4,12 @@
 
 import type { IssueAnswer, IssueRequest } from '../../core/contract/issuance.ts';
 import type { CaPolicy, Policy } from '../../core/contract/policy.ts';
+import { encodeEntry } from '../../core/issuance-log/entry.ts';
+import { FORMAT } from '../../core/issuance-log/format.ts';
+import { hashFromInclusion } from '../../core/issuance-log/proof.ts';
+import { serialAt } from '../../core/issuance-log/rows.ts';
+import { entryHash } from '../../core/issuance-log/tree-hash.ts';
 import { fromBase64, fromUtf8, toBase64, toUtf8 } from '../../core/lib/bytes.ts';
-import { encodeEntry } from '../../core/log/entry.ts';
-import { FORMAT } from '../../core/log/format.ts';
-import { hashFromInclusion } from '../../core/log/proof.ts';
-import { serialAt } from '../../core/log/rows.ts';
-import { entryHash } from '../../core/log/tree-hash.ts';
 import type { SimCrypto } from '../lib/crypto.ts';
 
 const ID = 'log';

@@ -4,9 +4,9 @@
 
 import { hash } from 'node:crypto';
 import type { LogOrder, LogPolicy, SignedLog } from '../../core/contract/log.ts';
+import { logIdOf, nameOf } from '../../core/issuance-log/trust-anchor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { toBase64 } from '../../core/lib/bytes.ts';
-import { logIdOf, nameOf } from '../../core/log/trust-anchor.ts';
 import { toPem } from '../../io/files/pem.ts';
 import { logAuthorityCertificate } from '../x509/log-authority.ts';
 import { checkpointText } from './checkpoint.ts';

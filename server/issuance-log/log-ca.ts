@@ -6,11 +6,11 @@
 
 import type { IssueAnswer, IssueRequest, LogProof } from '../../core/contract/issuance.ts';
 import { LOG_CA } from '../../core/contract/log.ts';
+import { encodeEntry } from '../../core/issuance-log/entry.ts';
+import { FORMAT } from '../../core/issuance-log/format.ts';
+import { serialAt } from '../../core/issuance-log/rows.ts';
+import { encodeTrustAnchorId } from '../../core/issuance-log/trust-anchor.ts';
 import { fromBase64, toBase64 } from '../../core/lib/bytes.ts';
-import { encodeEntry } from '../../core/log/entry.ts';
-import { FORMAT } from '../../core/log/format.ts';
-import { serialAt } from '../../core/log/rows.ts';
-import { encodeTrustAnchorId } from '../../core/log/trust-anchor.ts';
 import { fromPem } from '../../io/files/pem.ts';
 import { authorityOf, leafPolicy, type OpenedCa } from '../ca/ca.ts';
 import type { CaConfig } from '../ca/config.ts';

@@ -3,11 +3,11 @@
 // Invariant: a signature names cosigner and log, so it means nothing for another one. Never here:
 // Ed25519 signatures, which cannot sign subtrees; what a signer has to have checked before.
 
+import { FORMAT } from '../../core/issuance-log/format.ts';
+import { FieldReader, uint, vector } from '../../core/issuance-log/presentation.ts';
+import type { Interval } from '../../core/issuance-log/subtree.ts';
+import { nameOf } from '../../core/issuance-log/trust-anchor.ts';
 import { concatBytes, equalBytes, toUtf8 } from '../../core/lib/bytes.ts';
-import { FORMAT } from '../../core/log/format.ts';
-import { FieldReader, uint, vector } from '../../core/log/presentation.ts';
-import type { Interval } from '../../core/log/subtree.ts';
-import { nameOf } from '../../core/log/trust-anchor.ts';
 import { verifyMlDsa } from '../../io/crypto/ml-dsa.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import type { NoteSignature } from './note.ts';

@@ -4,7 +4,7 @@
 // is asked. Never here: writing the log.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
-import { FORMAT } from '../../core/log/format.ts';
+import { FORMAT } from '../../core/issuance-log/format.ts';
 import type { LogReader } from '../../io/store/log-reader.ts';
 import { readTilePath, type TileName, widthIn, writeBundle } from './resources.ts';
 

@@ -2,10 +2,10 @@
 // hashes at the edge of the tree, from which any longer tree grows. A few kilobytes for any log.
 // Invariant: what is read back belongs together, or is refused. Never here: judging a log.
 
+import type { Tile } from '../../core/issuance-log/tiles.ts';
+import { subtreeHash } from '../../core/issuance-log/tiles.ts';
+import { isHash } from '../../core/issuance-log/tree-hash.ts';
 import { equalBytes, fromBase64, toBase64 } from '../../core/lib/bytes.ts';
-import type { Tile } from '../../core/log/tiles.ts';
-import { subtreeHash } from '../../core/log/tiles.ts';
-import { isHash } from '../../core/log/tree-hash.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import { decodeText } from '../../io/files/operator-file.ts';
 import { OperatorError } from '../../io/operator-error.ts';

@@ -3,10 +3,10 @@
 // Invariant: a line of an answer counts only if the cosigner's key has signed this very checkpoint.
 // Never here: HTTP, when it is asked.
 
+import { FORMAT } from '../../core/issuance-log/format.ts';
+import { consistencyProof, type Proof } from '../../core/issuance-log/proof.ts';
+import { nameOf, readTrustAnchorId } from '../../core/issuance-log/trust-anchor.ts';
 import { fromBase64, toBase64 } from '../../core/lib/bytes.ts';
-import { FORMAT } from '../../core/log/format.ts';
-import { consistencyProof, type Proof } from '../../core/log/proof.ts';
-import { nameOf, readTrustAnchorId } from '../../core/log/trust-anchor.ts';
 import type { LogReader } from '../../io/store/log-reader.ts';
 import { certificatesIn } from '../ca/checks.ts';
 import { readPublicKey } from '../x509/public-key.ts';

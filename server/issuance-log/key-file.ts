@@ -5,7 +5,7 @@
 
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { besideKeyText } from '../../core/log/beside-key.ts';
+import { besideKeyText } from '../../core/issuance-log/beside-key.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { readKeyFile } from '../ca/checks.ts';
 import { dropPending, readIfPresent, settle, writePending } from '../ca/durable-files.ts';

@@ -2,9 +2,9 @@
 // hashes, and bundles of entries. The same names lie below a URL and in a folder with a copy.
 // Invariant: one resource has one path. Never here: where they come from.
 
+import { FORMAT } from '../../core/issuance-log/format.ts';
+import { FieldReader, vector } from '../../core/issuance-log/presentation.ts';
 import { concatBytes } from '../../core/lib/bytes.ts';
-import { FORMAT } from '../../core/log/format.ts';
-import { FieldReader, vector } from '../../core/log/presentation.ts';
 
 export interface TileName {
   readonly level: number | 'entries';

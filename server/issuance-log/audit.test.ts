@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { encodeEntry } from '../../core/log/entry.ts';
+import { encodeEntry } from '../../core/issuance-log/entry.ts';
 import { fromPem } from '../../io/files/pem.ts';
 import { type LogAuthority, readLogAuthority } from '../x509/log-authority.ts';
 import { auditLog, type Passage } from './audit.ts';

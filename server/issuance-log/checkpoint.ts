@@ -1,9 +1,9 @@
 // Checkpoints (c2sp.org/tlog-checkpoint): which log, how many entries, and the hash over all of them.
 // Invariant: a checkpoint has one text. Never here: signatures.
 
+import { isHash } from '../../core/issuance-log/tree-hash.ts';
 import { fromBase64, toBase64 } from '../../core/lib/bytes.ts';
 import type { Reading } from '../../core/lib/json.ts';
-import { isHash } from '../../core/log/tree-hash.ts';
 
 export interface Checkpoint {
   /** What the log is called. */

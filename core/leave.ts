@@ -5,14 +5,14 @@
 // Invariant: it ends in time. If nobody hears of it, or an older version does, the leases lapse as
 // those of a node that has died. Never here: stopping.
 
-import type { Cluster } from '../cluster/cluster.ts';
-import type { WebResponse } from '../contract/effect.ts';
-import { LIMITS } from '../contract/limits.ts';
-import type { RecordKey } from '../record/record.ts';
-import { covers, EMPTY_VECTOR } from '../replica/version-vector.ts';
-import { done } from '../step/command-answer.ts';
-import type { Transaction } from '../step/transaction.ts';
-import type { Keeper } from './work.ts';
+import type { Cluster } from './cluster/cluster.ts';
+import type { WebResponse } from './contract/effect.ts';
+import { LIMITS } from './contract/limits.ts';
+import type { Keeper } from './issuance-log/work.ts';
+import type { RecordKey } from './record/record.ts';
+import { covers, EMPTY_VECTOR } from './replica/version-vector.ts';
+import { done } from './step/command-answer.ts';
+import type { Transaction } from './step/transaction.ts';
 
 /** While others have yet to hear of it. */
 interface Leaving {

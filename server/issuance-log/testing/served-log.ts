@@ -1,8 +1,8 @@
 // A log in memory with a key, as nodes serve it, and what can be done to it behind its key's back.
 
-import type { LoggedEntry } from '../../../core/log/rows.ts';
-import { MemoryTiles } from '../../../core/log/testing/memory-tiles.ts';
-import { subtreeHash } from '../../../core/log/tiles.ts';
+import type { LoggedEntry } from '../../../core/issuance-log/rows.ts';
+import { MemoryTiles } from '../../../core/issuance-log/testing/memory-tiles.ts';
+import { subtreeHash } from '../../../core/issuance-log/tiles.ts';
 import { sha256 } from '../../../io/crypto/primitives.ts';
 import { generateCaKey } from '../../x509/keys.ts';
 import { type IssuanceLog, openIssuanceLog } from '../issuance-log.ts';

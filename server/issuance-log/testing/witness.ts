@@ -2,9 +2,9 @@
 
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { isConsistent } from '../../../core/issuance-log/proof.ts';
+import { logIdOf, nameOf } from '../../../core/issuance-log/trust-anchor.ts';
 import { equalBytes, fromBase64, toBase64 } from '../../../core/lib/bytes.ts';
-import { isConsistent } from '../../../core/log/proof.ts';
-import { logIdOf, nameOf } from '../../../core/log/trust-anchor.ts';
 import { sha256 } from '../../../io/crypto/primitives.ts';
 import { generateCaKey } from '../../x509/keys.ts';
 import { type Checkpoint, readCheckpoint } from '../checkpoint.ts';

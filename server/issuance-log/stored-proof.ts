@@ -1,8 +1,8 @@
 // Proofs out of the rows of this node, which are read as rows of a database are: not at once.
 // Invariant: a tile is read once, whatever the proof asks of it. Never here: what is proven.
 
-import { FORMAT } from '../../core/log/format.ts';
-import type { Tiles } from '../../core/log/tiles.ts';
+import { FORMAT } from '../../core/issuance-log/format.ts';
+import type { Tiles } from '../../core/issuance-log/tiles.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import type { LogReader } from '../../io/store/log-reader.ts';
 

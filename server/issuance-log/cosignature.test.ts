@@ -1,8 +1,8 @@
 import { createHash, createPublicKey, verify } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { emptyHash } from '../../core/issuance-log/tree-hash.ts';
 import { fromBase64, toBase64, toHex, toUtf8 } from '../../core/lib/bytes.ts';
-import { emptyHash } from '../../core/log/tree-hash.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import { generateCaKey } from '../x509/keys.ts';
 import { checkpointText, readCheckpoint } from './checkpoint.ts';

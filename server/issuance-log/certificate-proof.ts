@@ -4,20 +4,20 @@
 // Invariant: whoever checks follows the draft step by step and needs nothing but the anchor.
 // Never here: whether a certificate is expired or revoked.
 
-import { concatBytes, equalBytes } from '../../core/lib/bytes.ts';
 import {
   certificateEntry,
   type EntryExtension,
   encodeEntry,
   encodeExtensions,
   readExtensions,
-} from '../../core/log/entry.ts';
-import { FORMAT } from '../../core/log/format.ts';
-import { FieldReader, uint, vector } from '../../core/log/presentation.ts';
-import { hashFromInclusion, type Proof } from '../../core/log/proof.ts';
-import type { Interval } from '../../core/log/subtree.ts';
-import { entryHash } from '../../core/log/tree-hash.ts';
-import { encodeTrustAnchorId, logIdOf } from '../../core/log/trust-anchor.ts';
+} from '../../core/issuance-log/entry.ts';
+import { FORMAT } from '../../core/issuance-log/format.ts';
+import { FieldReader, uint, vector } from '../../core/issuance-log/presentation.ts';
+import { hashFromInclusion, type Proof } from '../../core/issuance-log/proof.ts';
+import type { Interval } from '../../core/issuance-log/subtree.ts';
+import { entryHash } from '../../core/issuance-log/tree-hash.ts';
+import { encodeTrustAnchorId, logIdOf } from '../../core/issuance-log/trust-anchor.ts';
+import { concatBytes, equalBytes } from '../../core/lib/bytes.ts';
 import { compareBytes } from '../../io/crypto/der.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import { type Certificate, parseCertificate } from '../x509/certificate.ts';

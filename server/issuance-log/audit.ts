@@ -7,12 +7,12 @@
 // Invariant: only the anchor is trusted. Memory is that of some tiles, however long the log is.
 // Never here: which certificates should be in it, files, HTTP.
 
+import { readEntry } from '../../core/issuance-log/entry.ts';
+import { FORMAT } from '../../core/issuance-log/format.ts';
+import { grown, type Tile } from '../../core/issuance-log/tiles.ts';
+import { entryHash } from '../../core/issuance-log/tree-hash.ts';
+import { logIdOf, nameOf } from '../../core/issuance-log/trust-anchor.ts';
 import { equalBytes } from '../../core/lib/bytes.ts';
-import { readEntry } from '../../core/log/entry.ts';
-import { FORMAT } from '../../core/log/format.ts';
-import { grown, type Tile } from '../../core/log/tiles.ts';
-import { entryHash } from '../../core/log/tree-hash.ts';
-import { logIdOf, nameOf } from '../../core/log/trust-anchor.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import type { LogAuthority } from '../x509/log-authority.ts';
 import { type Checkpoint, readCheckpoint } from './checkpoint.ts';

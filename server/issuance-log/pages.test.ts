@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { nullEntry } from '../../core/log/entry.ts';
-import { numbered } from '../../core/log/testing/memory-tiles.ts';
+import { nullEntry } from '../../core/issuance-log/entry.ts';
+import { numbered } from '../../core/issuance-log/testing/memory-tiles.ts';
 import { answerTo, isLogPath } from './pages.ts';
 import { readBundle, readTilePath, tilePath, widthIn, writeBundle } from './resources.ts';
 import { ServedLog } from './testing/served-log.ts';
