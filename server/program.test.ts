@@ -16,18 +16,18 @@ const SIMULATOR = fileURLToPath(new URL('../sim/cli/main.js', import.meta.url));
 // Node.js 24 complains of both on standard error, and what runs the tests sets one of them.
 delete process.env['FORCE_COLOR'];
 
-interface Outcome {
+interface ProgramRun {
   readonly status: number | null;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-function akamu(...args: string[]): Outcome {
+function akamu(...args: string[]): ProgramRun {
   return spawnSync(process.execPath, [PROGRAM, ...args], { encoding: 'utf8' });
 }
 
 /** What a shell makes of a line in which `akamu` is the program. */
-function shell(line: string): Outcome {
+function shell(line: string): ProgramRun {
   const start = `akamu() { '${process.execPath}' '${PROGRAM}' "$@"; }; ${line}`;
   return spawnSync('sh', ['-c', start], { encoding: 'utf8' });
 }

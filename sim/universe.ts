@@ -22,7 +22,7 @@ import type { Content, Message } from './world/message.ts';
 import { Network } from './world/network.ts';
 import type { Observation, Phase, Reply } from './world/observation.ts';
 import type { Build, Stage } from './world/stage.ts';
-import type { Actor, Call, Internet, World } from './world/world.ts';
+import type { Actor, Internet, OpenRequest, World } from './world/world.ts';
 
 const SKEW = stream('clock.skew');
 const DRIFT = stream('clock.drift');
@@ -121,7 +121,12 @@ export class Universe implements World, Stage {
     return this.queue.add(atUs, action);
   }
 
-  send(client: number, node: number, web: WebRequest, replied: (reply: Reply) => void): Call {
+  send(
+    client: number,
+    node: number,
+    web: WebRequest,
+    replied: (reply: Reply) => void,
+  ): OpenRequest {
     const call = ++this.#lastCall;
     this.#calls.set(call, { client, node, replied });
     this.observe({ kind: 'call', atUs: this.nowUs, node, client, call, web });
@@ -133,11 +138,16 @@ export class Universe implements World, Stage {
     return { call, abandon };
   }
 
-  command(client: number, node: number, command: Command, replied: (reply: Reply) => void): Call {
+  command(
+    client: number,
+    node: number,
+    command: Command,
+    replied: (reply: Reply) => void,
+  ): OpenRequest {
     return this.#tell(client, node, replied, (call) => ({ kind: 'command', call, command }));
   }
 
-  rotate(client: number, node: number, replied: (reply: Reply) => void): Call {
+  rotate(client: number, node: number, replied: (reply: Reply) => void): OpenRequest {
     return this.#tell(client, node, replied, (call) => ({ kind: 'rotate', call }));
   }
 
@@ -229,7 +239,7 @@ export class Universe implements World, Stage {
     node: number,
     replied: (reply: Reply) => void,
     contentOf: (call: number) => Content,
-  ): Call {
+  ): OpenRequest {
     const call = ++this.#lastCall;
     this.#commands.set(call, replied);
     this.network.send(clientEndpoint(client), node, contentOf(call));

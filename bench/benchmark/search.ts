@@ -2,6 +2,7 @@
 // Invariant: the searches are those of the product, over the connection that it uses for them. The CPU
 // time is that of this process, which does nothing else. Never here: how records look (bench/database).
 
+import { DAY_MS } from '../../core/lib/time.ts';
 import { openReader } from '../../server/node/store.ts';
 import { findAccounts } from '../../server/records/accounts.ts';
 import { type CertificateSearch, findCertificates } from '../../server/records/certificates.ts';
@@ -28,7 +29,6 @@ interface Measured {
 }
 
 const SEED = 1;
-const DAY_MS = 86_400_000;
 
 export async function runSearch(
   options: SearchBenchOptions,

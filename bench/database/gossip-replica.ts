@@ -12,8 +12,8 @@ import { changedFacts, replicaFrom } from '../../core/replica/facts.ts';
 import { askToJson, pageToJson, readAsk, readPage } from '../../core/replica/page.ts';
 import { askOf, receive } from '../../core/replica/receive.ts';
 import {
-  type Outcome,
   type ReplicaState,
+  type ReplicaUpdate,
   reincarnate,
   vectorOf,
 } from '../../core/replica/replica.ts';
@@ -148,7 +148,7 @@ export class GossipReplica {
     this.#store(receipt);
   }
 
-  #store({ state, put, remove }: Outcome): void {
+  #store({ state, put, remove }: ReplicaUpdate): void {
     const facts = changedFacts(this.#state, state);
     this.#state = state;
     if (put.length + remove.length + facts.size === 0) return;

@@ -8,7 +8,7 @@ import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { atExit } from '../rig/scope.ts';
 
-export interface Outcome {
+export interface ProgramRun {
   /** The exit code; undefined when a signal ended it. */
   readonly code: number | undefined;
   /** Standard output and standard error as they came. */
@@ -68,7 +68,7 @@ export async function runUntil(
 ): Promise<void> {
   const ending = new AbortController();
   const ended = run(program, args, environment, ending.signal);
-  let outcome: Outcome | undefined;
+  let outcome: ProgramRun | undefined;
   void ended.then((one) => {
     outcome = one;
   });
@@ -83,7 +83,7 @@ function run(
   args: readonly string[],
   environment: Environment,
   ending?: AbortSignal,
-): Promise<Outcome> {
+): Promise<ProgramRun> {
   const env = { PATH: process.env['PATH'] ?? '', LANG: 'C.UTF-8', ...environment };
   const child = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'pipe'] });
   const forget = atExit(() => child.kill('SIGKILL'));

@@ -1,12 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { LIMITS } from '../contract/limits.ts';
-import { formatTime } from '../lib/time.ts';
+import { DAY_MS, formatTime } from '../lib/time.ts';
 import { Client, type JsonBody, path, read } from '../testing/client.ts';
 import { accepted, refused } from '../testing/expect.ts';
 import { Rig } from '../testing/rig.ts';
 
-const DAY_MS = 86_400_000;
 const NAME = { type: 'dns', value: 'a.example.com' };
 
 function registered(): { client: Client; rig: Rig } {

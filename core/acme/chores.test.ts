@@ -1,10 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { LIMITS } from '../contract/limits.ts';
+import { DAY_MS } from '../lib/time.ts';
 import { Client, path } from '../testing/client.ts';
 import { encodeCsr, Rig } from '../testing/rig.ts';
 
-const DAY_MS = 86_400_000;
 const BUSY = 'order processing';
 
 test('a node is not ready before what was under way has been taken up', () => {

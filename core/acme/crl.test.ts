@@ -1,11 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { LIMITS } from '../contract/limits.ts';
+import { DAY_MS } from '../lib/time.ts';
 import { Client, type Reply, read, serialIn } from '../testing/client.ts';
 import { accepted, refused } from '../testing/expect.ts';
 import { type ListOrder, POLICY, Rig } from '../testing/rig.ts';
-
-const DAY_MS = 86_400_000;
 
 const fetch = (client: Client, target = '/ca/crl'): Reply => client.get(target);
 const ask = (rig: Rig): number => {

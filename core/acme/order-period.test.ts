@@ -1,13 +1,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { IssueRequest } from '../contract/issuance.ts';
-import { formatTime } from '../lib/time.ts';
+import { DAY_MS, formatTime } from '../lib/time.ts';
 import { Client, type JsonBody, path } from '../testing/client.ts';
 import { accepted, refused } from '../testing/expect.ts';
 import { POLICY, Rig } from '../testing/rig.ts';
 
 const HOUR_MS = 3_600_000;
-const DAY_MS = 24 * HOUR_MS;
 const VALIDITY_MS = 90 * DAY_MS;
 
 function setUp(): { client: Client; rig: Rig; issued: IssueRequest[]; at: (ms: number) => string } {

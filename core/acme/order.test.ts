@@ -1,12 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { LIMITS } from '../contract/limits.ts';
-import { formatTime } from '../lib/time.ts';
+import { DAY_MS, formatTime } from '../lib/time.ts';
 import { Client, type JsonBody, path } from '../testing/client.ts';
 import { accepted, refused } from '../testing/expect.ts';
 import { BASE_URL, encodeCsr, type POLICY, Rig } from '../testing/rig.ts';
-
-const DAY_MS = 86_400_000;
 
 function registered(policy: Partial<typeof POLICY> = {}): { client: Client; rig: Rig } {
   const rig = new Rig({ policy });

@@ -1,11 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { fromHex, toBase64Url } from '../lib/bytes.ts';
+import { DAY_MS } from '../lib/time.ts';
 import { Client, path, serialIn } from '../testing/client.ts';
 import { refused } from '../testing/expect.ts';
 import { POLICY, Rig } from '../testing/rig.ts';
-
-const DAY_MS = 86_400_000;
 
 /** The renewal id of a certificate by its URL, as RFC 9773 §4.1 makes it. */
 function renewalId(url: string): string {

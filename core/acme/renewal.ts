@@ -5,7 +5,7 @@
 import { type Identifier, identifierKey } from '../contract/identifier.ts';
 import { caById, type Policy } from '../contract/policy.ts';
 import { fromBase64Url, toHex } from '../lib/bytes.ts';
-import { formatTime } from '../lib/time.ts';
+import { DAY_MS, formatTime } from '../lib/time.ts';
 import {
   certificateMade,
   issuedCertificate,
@@ -20,7 +20,6 @@ import { recallOf } from './recall.ts';
 import type { Call } from './request.ts';
 
 const SECOND_MS = 1000;
-const DAY_MS = 86_400_000;
 
 /** GET renewal-info/{AKI.serial} (§4.1, §4.2). */
 export function renewalInformation({ tx, policy, ids }: Call): Outcome {

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import type { IssueRequest } from '../contract/issuance.ts';
 import type { Policy } from '../contract/policy.ts';
 import { MTC_PROFILE, type Profile } from '../contract/profile.ts';
-import { formatTime } from '../lib/time.ts';
+import { DAY_MS, formatTime } from '../lib/time.ts';
 import { valueOf } from '../record/lattice.ts';
 import { Client, derOf, type JsonBody, path, type Reply } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
@@ -11,7 +11,6 @@ import { accepted, refused } from '../testing/expect.ts';
 import { POLICY, Rig } from '../testing/rig.ts';
 
 const DAY_SECS = 86_400;
-const DAY_MS = DAY_SECS * 1000;
 const OFFER: Partial<Policy> = {
   autoRenewal: { minLifetimeMs: DAY_MS, maxDurationMs: 365 * DAY_MS },
 };

@@ -226,7 +226,7 @@ export interface Chore {
 }
 
 /** The node's wish to ask a peer. */
-export interface Call {
+export interface GossipCall {
   readonly kind: 'call';
   readonly peer: string;
   readonly url: string;
@@ -366,7 +366,7 @@ export type Input =
     }
   /** A page of work the node gives itself: see core/acme/chores.ts. */
   | Chore
-  | Call
+  | GossipCall
   /** The lease on a record has lapsed, and it is for this node to take the work over. */
   | { readonly kind: 'lapse'; readonly record: RecordKey }
   /** The moment asked for by the last `wake` effect has come. */

@@ -4,7 +4,7 @@
 // (core/replica).
 
 import { readDescriptor, sameDescriptor } from '../contract/descriptor.ts';
-import type { Call } from '../contract/input.ts';
+import type { GossipCall } from '../contract/input.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Json } from '../lib/json.ts';
 import { faultOf } from '../object/contents.ts';
@@ -91,7 +91,7 @@ export const LOST: Exchanged = { followUp: 'lost', seen: undefined, clockMs: 0 }
 export function callPeer(
   tx: Transaction,
   options: Exchanging & Pick<RoundOptions, 'fanOut'>,
-  { peer, url, seen, isFarewell, isRound }: Call,
+  { peer, url, seen, isFarewell, isRound }: GossipCall,
 ): void {
   if (isFarewell) {
     tx.emit({

@@ -2,6 +2,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { GossipOptions } from '../cluster/cluster.ts';
 import { LIMITS } from '../contract/limits.ts';
+import { DAY_MS } from '../lib/time.ts';
 import { first, last } from '../record/lattice.ts';
 import type { Record } from '../record/record.ts';
 import { digestFrom } from '../replica/digest.ts';
@@ -12,7 +13,6 @@ import { Client } from '../testing/client.ts';
 import { Cluster, descriptorOf, urlOf } from '../testing/cluster.ts';
 import { Rig } from '../testing/rig.ts';
 
-const DAY_MS = 86_400_000;
 const HOUR_MS = 3_600_000;
 const PAGE = { records: 50, octets: 100_000 };
 

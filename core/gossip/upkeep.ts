@@ -9,7 +9,7 @@ import type { Dot, Record } from '../record/record.ts';
 import { isTombstone } from '../record/schema.ts';
 import { count, hasLost } from '../replica/count.ts';
 import type { Position } from '../replica/page.ts';
-import { type Outcome, purge } from '../replica/replica.ts';
+import { purge, type ReplicaUpdate } from '../replica/replica.ts';
 import { settle } from '../replica/settle.ts';
 import type { Transaction } from '../step/transaction.ts';
 import { type Exchanging, viewOf } from './exchange.ts';
@@ -79,7 +79,7 @@ export function purgePage(tx: Transaction, ttlMs: number, chore: Chore): Chore |
 }
 
 /** Does it on rows that belong to the replica as it is now; undefined when it moves on too fast. */
-function ofOneInstant(tx: Transaction, act: () => Outcome): Outcome | undefined {
+function ofOneInstant(tx: Transaction, act: () => ReplicaUpdate): ReplicaUpdate | undefined {
   if (tx.instant !== tx.replica && !tx.forgetRows()) return undefined;
   return act();
 }

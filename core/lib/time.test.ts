@@ -1,8 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { formatHttpDate, formatTime, parseTime } from './time.ts';
-
-const DAY_MS = 86_400_000;
+import { DAY_MS, formatHttpDate, formatTime, parseTime } from './time.ts';
 
 test('RFC 9110 §5.6.7: a date in a header is as the calendar of the host has it', () => {
   assert.is(formatHttpDate(784_111_777_000), 'Sun, 06 Nov 1994 08:49:37 GMT');

@@ -8,7 +8,7 @@ import { BloomFilter } from '../lib/bloom-filter.ts';
 import type { Draft } from '../step/transaction.ts';
 import { authorizationEndMs, authorizationMade, authorizationStatus, nameKey } from './records.ts';
 
-interface Entry {
+interface IndexEntry {
   readonly id: string;
   readonly expiresMs: number;
 }
@@ -16,7 +16,7 @@ interface Entry {
 export class ReusableAuthorizations {
   readonly #limit: number;
   /** The valid ones of a name, by their expiry: the last lasts longest. */
-  readonly #byName = new Map<string, readonly Entry[]>();
+  readonly #byName = new Map<string, readonly IndexEntry[]>();
   #size = 0;
   #isLoaded = false;
   /** The names that were dropped although they may still be valid, until this moment. */

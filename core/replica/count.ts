@@ -7,7 +7,7 @@
 import { assert } from '../lib/assert.ts';
 import type { Record } from '../record/record.ts';
 import { advance, type Digest, digestFrom, forgetDays, type KeyedHash } from './digest.ts';
-import { heldOf, type Outcome, type ReplicaState } from './replica.ts';
+import { heldOf, type ReplicaState, type ReplicaUpdate } from './replica.ts';
 import type { Recount } from './uncounted.ts';
 import { beyond, EMPTY_VECTOR, joinVectors } from './version-vector.ts';
 import type { Range, View } from './view.ts';
@@ -35,7 +35,7 @@ export function count(
   hash: KeyedHash,
   limit: number,
   see: (row: Record) => boolean = () => true,
-): Outcome {
+): ReplicaUpdate {
   const { recount } = state;
   assert(recount !== null, 'a count is under way');
   const open = [...beyond(recount.to, recount.from)].slice(0, ORIGINS);

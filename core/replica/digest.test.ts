@@ -2,11 +2,11 @@ import { createHash } from 'node:crypto';
 import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { DAY_MS } from '../lib/time.ts';
 import type { Fields } from '../record/merge.ts';
 import type { Record } from '../record/record.ts';
 import {
   advance,
-  DAY_MS,
   type Digest,
   digestFrom,
   EMPTY_DIGEST,

@@ -6,6 +6,7 @@
 // speed of the machine, and the text is what is stored.
 // Never here: a proof against a peer that holds the key. It finds our faults, not forgeries.
 
+import { DAY_MS } from '../lib/time.ts';
 import { fieldsText } from '../record/canonical.ts';
 import type { Record, RecordKey } from '../record/record.ts';
 import { expiresMsOf, isTombstone } from '../record/schema.ts';
@@ -34,7 +35,6 @@ export interface Step {
 }
 
 export const EMPTY_DIGEST: Digest = { sums: new Map(), horizonDay: 0 };
-export const DAY_MS = 86_400_000;
 
 /** What records count, with whose fields they are. */
 const COUNTED = new WeakMap<Record['fields'], RecordKey & { hash: KeyedHash; sum: Sum }>();

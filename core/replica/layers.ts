@@ -6,7 +6,7 @@
 import type { Origin } from '../record/record.ts';
 
 type Entries = ReadonlyMap<Origin, number>;
-type Entry = readonly [origin: Origin, seq: number];
+type VectorEntry = readonly [origin: Origin, seq: number];
 
 /** From so many entries on it is worth it. */
 const LARGE = 64;
@@ -60,7 +60,7 @@ class Layered implements Entries {
 }
 
 /** The vector with these entries; zero removes one. */
-export function amended(vector: Entries, changes: readonly Entry[]): Entries {
+export function amended(vector: Entries, changes: readonly VectorEntry[]): Entries {
   if (changes.length === 0) return vector;
   const [base, before] = layersOf(vector);
   const isFlat = base.size < LARGE || changes.some(([, seq]) => seq === 0);
@@ -71,7 +71,7 @@ export function amended(vector: Entries, changes: readonly Entry[]): Entries {
   return new Layered(base, top);
 }
 
-function rebased(vector: Entries, changes: readonly Entry[]): Entries {
+function rebased(vector: Entries, changes: readonly VectorEntry[]): Entries {
   const all = new Map(vector);
   for (const [origin, seq] of changes) {
     if (seq === 0) all.delete(origin);

@@ -8,7 +8,7 @@ import { keyText, type Origin, type Record, type RecordKey } from '../record/rec
 import { expiresMsOf, isDeletable, isTombstone } from '../record/schema.ts';
 import { isPastHorizon, type KeyedHash, type Step } from './digest.ts';
 import type { Listing } from './page.ts';
-import { type Outcome, type ReplicaState, vectorOf } from './replica.ts';
+import { type ReplicaState, type ReplicaUpdate, vectorOf } from './replica.ts';
 import { digestAfter } from './uncounted.ts';
 import { covers, dotFromText, MOST_NEWS, type VersionVector } from './version-vector.ts';
 import type { View } from './view.ts';
@@ -56,7 +56,7 @@ export class Merging {
   }
 
   /** The state with the records merged; its vector is as it was. */
-  outcome(hash: KeyedHash): Outcome {
+  outcome(hash: KeyedHash): ReplicaUpdate {
     if (this.#after.size === 0) return { state: this.#state, put: [], remove: [] };
     const steps: Step[] = [...this.#after].map(([text, after]) => {
       return { before: this.#before.get(text), after };
@@ -115,7 +115,7 @@ export function removal(
   state: ReplicaState,
   hash: KeyedHash,
   records: readonly (Record | undefined)[],
-): Outcome {
+): ReplicaUpdate {
   if (records.length === 0) return { state, put: [], remove: [] };
   const remove = records.flatMap((record) => (record && !isTombstone(record) ? [record] : []));
   const steps = remove.map((before) => ({ before, after: undefined }));

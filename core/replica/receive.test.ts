@@ -2,9 +2,9 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { DAY_MS } from '../lib/time.ts';
 import { first } from '../record/lattice.ts';
 import type { Record } from '../record/record.ts';
-import { DAY_MS } from './digest.ts';
 import { type Ask, type Page, pageToJson, readPage } from './page.ts';
 import { askOf, receive } from './receive.ts';
 import { dropPull, emptyReplica, expire, stall, vectorOf, write } from './replica.ts';

@@ -5,18 +5,19 @@
 // listing.
 // Never here: reading the wire (page.ts), storage, which peer to call.
 
+import { DAY_MS } from '../lib/time.ts';
 import { compareText } from '../record/canonical.ts';
 import type { Record, RecordKey } from '../record/record.ts';
 import { isDeletable } from '../record/schema.ts';
-import { DAY_MS, digestFrom, type KeyedHash } from './digest.ts';
+import { digestFrom, type KeyedHash } from './digest.ts';
 import { deletedFrom, Merging, removal } from './merging.ts';
 import { type Ask, type Listing, type Page, type Position, sameCursor } from './page.ts';
 import {
   compareDay,
   dropPull,
-  type Outcome,
   type Pull,
   type ReplicaState,
+  type ReplicaUpdate,
   reconciler,
   vectorOf,
   waitTurn,
@@ -36,7 +37,7 @@ import {
 import type { View } from './view.ts';
 
 /** What a page came to. */
-export interface Receipt extends Outcome {
+export interface Receipt extends ReplicaUpdate {
   /**
    * `forgotten`: the peer has seen own events that this node does not know, so its database was
    * restored; nothing was merged, and it must take a new incarnation first. `waits`: deletable

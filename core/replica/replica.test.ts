@@ -5,10 +5,11 @@
 import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { DAY_MS } from '../lib/time.ts';
 import { first, last } from '../record/lattice.ts';
 import type { Record } from '../record/record.ts';
 import { expiresMsOf, isDeletable, isTombstone } from '../record/schema.ts';
-import { DAY_MS, digestFrom } from './digest.ts';
+import { digestFrom } from './digest.ts';
 import { readPage } from './page.ts';
 import {
   compareDay,

@@ -11,13 +11,14 @@
 // sender's vector covers. A record that is absent while its birth dot is covered was deleted.
 
 import { assert } from '../lib/assert.ts';
+import { DAY_MS } from '../lib/time.ts';
 import { inOrder } from '../record/canonical.ts';
 import { type Stamp, stampMs } from '../record/hlc.ts';
 import { first } from '../record/lattice.ts';
 import { type Fields, joinFields, leqFields } from '../record/merge.ts';
 import type { Dot, Origin, Record, RecordKey } from '../record/record.ts';
 import { isDeletable, isTombstone } from '../record/schema.ts';
-import { DAY_MS, EMPTY_DIGEST, forgetDays, type KeyedHash, type Step } from './digest.ts';
+import { EMPTY_DIGEST, forgetDays, type KeyedHash, type Step } from './digest.ts';
 import type { Cursor, Position } from './page.ts';
 import { type Counted, digestAfter } from './uncounted.ts';
 import {
@@ -91,7 +92,7 @@ export interface Change extends RecordKey {
 }
 
 /** A new state, and what has to become durable together with it. */
-export interface Outcome {
+export interface ReplicaUpdate {
   readonly state: ReplicaState;
   readonly put: readonly Record[];
   readonly remove: readonly RecordKey[];
@@ -149,7 +150,7 @@ export function write(
   state: ReplicaState,
   hash: KeyedHash | undefined,
   changes: readonly Change[],
-): Outcome {
+): ReplicaUpdate {
   let { seq } = state;
   const put: Record[] = [];
   const steps: Step[] = [];
@@ -212,7 +213,7 @@ export function purge(
   records: readonly Record[],
   nowMs: number,
   ttlMs: number,
-): Outcome {
+): ReplicaUpdate {
   const vector = vectorOf(state);
   const remove = records.filter((record) => {
     const isDue = isTombstone(record) && deletedMs(record) + ttlMs <= nowMs;

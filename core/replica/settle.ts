@@ -6,7 +6,7 @@
 
 import type { Dot, Origin, Record } from '../record/record.ts';
 import type { KeyedHash } from './digest.ts';
-import { type Outcome, type ReplicaState, vectorOf } from './replica.ts';
+import { type ReplicaState, type ReplicaUpdate, vectorOf } from './replica.ts';
 import { digestAfter } from './uncounted.ts';
 import { beyond } from './version-vector.ts';
 import type { View } from './view.ts';
@@ -22,7 +22,7 @@ export function settle(
   hash: KeyedHash,
   limit: number,
   only?: ReadonlySet<Origin>,
-): Outcome {
+): ReplicaUpdate {
   const vector = vectorOf(state);
   const ahead = beyond(state.ahead, vector);
   const origins = [...ahead.keys()].filter((origin) => only?.has(origin) ?? true);

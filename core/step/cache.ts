@@ -11,7 +11,7 @@ import { BloomFilter } from '../lib/bloom-filter.ts';
 import { keyText, type Record, type RecordKey } from '../record/record.ts';
 import { KINDS } from '../record/schema.ts';
 
-interface Entry {
+interface CacheEntry {
   /** null: known to be absent. */
   readonly record: Record | null;
   /** Number of the first load issued after this entry was written. */
@@ -25,8 +25,8 @@ export class Cache {
   readonly #kinds: ReadonlySet<string>;
   /** Nothing else exists, of these kinds. */
   #isWhole: boolean;
-  #young = new Map<string, Entry>();
-  #old = new Map<string, Entry>();
+  #young = new Map<string, CacheEntry>();
+  #old = new Map<string, CacheEntry>();
   /** Loads issued and not yet answered, in order. */
   readonly #underWay = new Set<number>();
   #nextLoad = 1;

@@ -15,7 +15,7 @@ import type { Selection } from '../record/columns.ts';
 import type { Stamp } from '../record/hlc.ts';
 import { type Dot, keyText, type Record, type RecordKey } from '../record/record.ts';
 import type { Recent } from '../replica/recent.ts';
-import type { Outcome, ReplicaState } from '../replica/replica.ts';
+import type { ReplicaState, ReplicaUpdate } from '../replica/replica.ts';
 import type { Cache } from './cache.ts';
 
 /** Where a request is answered: by another node, or here; `isInstead`: in the place of one. */
@@ -159,7 +159,7 @@ export class Transaction {
   readonly replica: ReplicaState;
   readonly isAlone: boolean;
   /** What a page of a peer came to, once a handler has said so. */
-  outcome: Outcome | undefined;
+  outcome: ReplicaUpdate | undefined;
   /** Made by the first write: most inputs only read. */
   #drafts: Map<string, Draft> | undefined;
   readonly forgotten: RecordKey[] = [];
@@ -263,7 +263,7 @@ export class Transaction {
   }
 
   /** Has the node take over a replica state with its records, instead of local writes. */
-  advance(outcome: Outcome): void {
+  advance(outcome: ReplicaUpdate): void {
     this.outcome = outcome;
   }
 

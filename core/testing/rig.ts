@@ -15,7 +15,7 @@ import type { CertificateFacts, Primitives } from '../contract/primitives.ts';
 import type { ValidationRequest, ValidationResult } from '../contract/validation.ts';
 import { fromBase64Url, fromUtf8, toBase64, toBase64Url, toHex, toUtf8 } from '../lib/bytes.ts';
 import type { Reading } from '../lib/json.ts';
-import type { Now } from '../lib/time.ts';
+import { DAY_MS, type Now } from '../lib/time.ts';
 import { Node, type NodeOptions } from '../node.ts';
 import { faultOf } from '../object/contents.ts';
 import { columnsOf, meets, type Selection } from '../record/columns.ts';
@@ -25,7 +25,6 @@ import { changedFacts, replicaFrom } from '../replica/facts.ts';
 import { emptyReplica, type ReplicaState } from '../replica/replica.ts';
 
 export const BASE_URL = 'https://ca.test';
-const DAY_MS = 86_400_000;
 
 export const POLICY: Policy = {
   baseUrl: BASE_URL,

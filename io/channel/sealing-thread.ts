@@ -4,7 +4,7 @@
 
 import { Worker } from 'node:worker_threads';
 import { ChannelRefusal } from './refusal.ts';
-import type { Outcome, Task, WorkerStart } from './sealing-worker.ts';
+import type { Task, TaskResult, WorkerStart } from './sealing-worker.ts';
 
 /** Tasks that may wait for the thread: some seconds of its work. */
 export const MOST_WAITING = 1_024;
@@ -41,7 +41,7 @@ export class SealingThread {
     const workerData: WorkerStart = { ...start, closed: this.#closed };
     this.#worker = new Worker(WORKER, { workerData, name: 'channel' });
     this.#ended = new Promise((resolve) => this.#worker.once('exit', () => resolve()));
-    this.#worker.on('message', (outcome: Outcome) => this.#settle(outcome));
+    this.#worker.on('message', (outcome: TaskResult) => this.#settle(outcome));
     this.#worker.on('error', (error: Error) => lose(`its thread died: ${error.message}`));
     this.#worker.on('exit', () => lose('its thread ended'));
   }
@@ -76,7 +76,7 @@ export class SealingThread {
     clearTimeout(timer);
   }
 
-  #settle(outcome: Outcome): void {
+  #settle(outcome: TaskResult): void {
     const { resolve, reject } = this.#waiting.shift() ?? {};
     if ('value' in outcome) resolve?.(outcome.value);
     else if ('refusal' in outcome) reject?.(new ChannelRefusal(outcome.refusal, outcome.detail));

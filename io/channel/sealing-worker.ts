@@ -32,7 +32,7 @@ export type Task =
   | readonly ['close'];
 
 /** The answer to each task, in order: what it yields, or why it was refused or failed. */
-export type Outcome =
+export type TaskResult =
   | { readonly value: unknown }
   | { readonly refusal: RefusalName; readonly detail: string }
   | { readonly failure: string };
@@ -71,7 +71,7 @@ function perform(messages: SealedMessages, limits: ChannelLimits, task: Task): u
   }
 }
 
-function attempt(work: () => unknown): Outcome {
+function attempt(work: () => unknown): TaskResult {
   try {
     return { value: work() };
   } catch (error) {

@@ -10,12 +10,12 @@ import { type Batch, type Query, type Store, StoreError, type StoreStats } from 
 
 /** What survives a reopening. */
 export interface MemoryDisk {
-  readonly rows: Map<string, Entry>;
+  readonly rows: Map<string, StoredEntry>;
   readonly meta: Map<string, string>;
 }
 
 /** The JSON text of a row's fields, and a private copy of the record to compare with. */
-interface Entry {
+interface StoredEntry {
   readonly text: string;
   readonly record: Record;
 }
@@ -149,12 +149,12 @@ export class MemoryStore implements Store {
   }
 }
 
-function entryOf(record: Record): Entry {
+function entryOf(record: Record): StoredEntry {
   const [kind, id, origin, seq, , , , , text] = rowOf(record);
   return { text, record: recordOf(kind, id, origin, seq, text) };
 }
 
-function copyOf({ text, record: { kind, id, dot } }: Entry): Record {
+function copyOf({ text, record: { kind, id, dot } }: StoredEntry): Record {
   return recordOf(kind, id, dot.origin, dot.seq, text);
 }
 

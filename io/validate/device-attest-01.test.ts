@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert';
 import type { AttestationQuestion } from '../../core/contract/attestation.ts';
 import type { DeviceName } from '../../core/contract/device.ts';
 import { toBase64, toUtf8 } from '../../core/lib/bytes.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { sequence } from '../crypto/der.ts';
 import { encodeDeviceName } from '../crypto/device-name.ts';
 import { newKeyPair } from '../crypto/key-pair.ts';
@@ -26,7 +27,6 @@ import {
 
 const TOKEN = 'evaGxfADs6pSRb2LAv9IZf17Dt3juxGJ-PCt92wr-oA';
 const KEY_AUTHORIZATION = `${TOKEN}.thumbprint`;
-const DAY_MS = 86_400_000;
 
 const ROOT = root();
 /** The certificate with which a YubiKey makes others is in the device. */

@@ -10,7 +10,7 @@ export interface LockoutSettings {
   readonly durationMs: number;
 }
 
-interface Entry {
+interface LockoutEntry {
   readonly failures: number;
   readonly untilMs: number;
 }
@@ -18,7 +18,7 @@ interface Entry {
 const MAX_ENTRIES = 1_000;
 
 export class Lockouts {
-  readonly #entries = new Map<string, Entry>();
+  readonly #entries = new Map<string, LockoutEntry>();
 
   /** Until when wrong tokens of an operator are locked out, on the same clock; undefined: they are not. */
   until(operator: string, nowMs: number): number | undefined {

@@ -18,6 +18,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { AssertionFailure } from '../../core/lib/assert.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { integer } from '../../io/crypto/der.ts';
 import { toPem } from '../../io/files/pem.ts';
 import { signCertificate } from '../x509/certificate.ts';
@@ -29,7 +30,7 @@ import { encodeName } from '../x509/name.ts';
 import { type CertificateAuthority, openCa } from './ca.ts';
 import { type CaConfig, CaError } from './config.ts';
 import { pendingPath } from './durable-files.ts';
-import { DAY_MS, planIntermediate, planRoot } from './profile.ts';
+import { planIntermediate, planRoot } from './profile.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);
 let seed = 1;

@@ -7,10 +7,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { type OpenedCa, openCa } from './ca.ts';
 import { CaError } from './config.ts';
 
-const DAY_MS = 86_400_000;
 /** By then everything is valid that is made here. */
 const NOW_MS = Date.now() + DAY_MS / 24;
 const directory = mkdtempSync(join(tmpdir(), 'akamu-chain-'));

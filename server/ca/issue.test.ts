@@ -8,6 +8,7 @@ import type { Identifier } from '../../core/contract/identifier.ts';
 import { sortIdentifiers } from '../../core/contract/identifier.ts';
 import type { IssuedCertificate, IssueRequest, IssueResult } from '../../core/contract/issuance.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { type Certificate, parseCertificate, signCertificate } from '../x509/certificate.ts';
 import { findExtension, readAltNames } from '../x509/extension-reader.ts';
 import { makeIssuer } from '../x509/issuer.ts';
@@ -15,7 +16,7 @@ import { type CaKey, generateCaKey } from '../x509/keys.ts';
 import { makeCsr } from '../x509/make-csr.ts';
 import { encodeName } from '../x509/name.ts';
 import { issueLeaf, type LeafAuthority, serialText } from './issue.ts';
-import { DAY_MS, leafSerial, leewayMs, planRoot, positiveSerial } from './profile.ts';
+import { leafSerial, leewayMs, planRoot, positiveSerial } from './profile.ts';
 
 const START_MS = Date.UTC(2026, 0, 1);
 const filled = (length: number): Uint8Array => new Uint8Array(length).fill(3);

@@ -10,6 +10,7 @@ import {
   LEAF_KEY_USAGES,
 } from '../../core/contract/issuance.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { type Certificate, parseCertificate, signCertificate } from '../x509/certificate.ts';
 import { findExtension, readKeyUsage } from '../x509/extension-reader.ts';
 import { KEY_USAGE } from '../x509/extensions.ts';
@@ -19,7 +20,7 @@ import { makeCsr } from '../x509/make-csr.ts';
 import { encodeName } from '../x509/name.ts';
 import type { OidName } from '../x509/oids.ts';
 import { issueLeaf, type LeafAuthority } from './issue.ts';
-import { DAY_MS, planRoot } from './profile.ts';
+import { planRoot } from './profile.ts';
 
 const START_MS = Date.UTC(2026, 0, 1);
 const filled = (length: number): Uint8Array => new Uint8Array(length).fill(3);

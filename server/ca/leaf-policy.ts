@@ -5,6 +5,7 @@
 import { isDevice, partsOf } from '../../core/contract/device.ts';
 import type { Identifier } from '../../core/contract/identifier.ts';
 import type { CertificateTerms, DottedOid, LeafKeyUsage } from '../../core/contract/issuance.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
 import {
   authorityInfoAccess,
   crlDistributionPoints,
@@ -32,8 +33,6 @@ export interface LeafPolicy extends Addresses {
   /** Of the profile that was ordered. */
   readonly terms?: CertificateTerms;
 }
-
-const DAY_MS = 86_400_000;
 
 /**
  * Private CAs need clientAuth for mutual TLS, which public ones may no longer sell: both, then.

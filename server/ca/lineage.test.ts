@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { toPem } from '../../io/files/pem.ts';
 import { signCertificate } from '../x509/certificate.ts';
 import { type Issuer, makeIssuer } from '../x509/issuer.ts';
@@ -13,7 +14,7 @@ import { encodeName } from '../x509/name.ts';
 import { type CertificateAuthority, openCa } from './ca.ts';
 import { type CaConfig, CaError } from './config.ts';
 import type { Lineage } from './lineage.ts';
-import { DAY_MS, planIntermediate, planRoot } from './profile.ts';
+import { planIntermediate, planRoot } from './profile.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);
 const random = (length: number): Uint8Array => crypto.getRandomValues(new Uint8Array(length));

@@ -3,6 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { equalBytes } from '../../core/lib/bytes.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
 import {
   bitString,
   encode,
@@ -36,7 +37,7 @@ import { encodeName } from '../x509/name.ts';
 import { encodedOid } from '../x509/oids.ts';
 import type { LeafPolicy } from './leaf-policy.ts';
 import { CHECKS, type Expectation, lintLeaf } from './lint.ts';
-import { DAY_MS, leafValidity, planLeaf, planRoot } from './profile.ts';
+import { leafValidity, planLeaf, planRoot } from './profile.ts';
 
 const START_MS = Date.UTC(2026, 5, 1);
 const NAMES = [

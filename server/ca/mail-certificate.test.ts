@@ -8,6 +8,7 @@ import { mailTerms } from '../../core/acme/profile.ts';
 import type { Identifier } from '../../core/contract/identifier.ts';
 import type { IssueRequest } from '../../core/contract/issuance.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { POLICY } from '../../core/testing/rig.ts';
 import { bitString, contextTag, encode, integer, sequence, setOf } from '../../io/crypto/der.ts';
 import { parseCertificate, signCertificate } from '../x509/certificate.ts';
@@ -19,7 +20,7 @@ import { type CaKey, generateCaKey } from '../x509/keys.ts';
 import { encodeName } from '../x509/name.ts';
 import { encodedOid } from '../x509/oids.ts';
 import { issueLeaf, type LeafAuthority } from './issue.ts';
-import { DAY_MS, planRoot } from './profile.ts';
+import { planRoot } from './profile.ts';
 
 const START_MS = Date.UTC(2026, 0, 1);
 const filled = (length: number): Uint8Array => new Uint8Array(length).fill(3);

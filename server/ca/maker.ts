@@ -2,7 +2,7 @@
 // Invariant: the certificate file gets its name last, so a CA is there entirely or not. A root that
 // is already there is used. Never here: opening what exists.
 
-import { CLOCK_GRACE_MS } from '../../core/lib/time.ts';
+import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
 import { toPem } from '../../io/files/pem.ts';
 import { type Certificate, signCertificate } from '../x509/certificate.ts';
 import { parseCrl, type RevocationList } from '../x509/crl-reader.ts';
@@ -24,7 +24,6 @@ import type { Addresses } from './leaf-policy.ts';
 import { type Lineage, requireUnused } from './lineage.ts';
 import {
   type CaPlanParts,
-  DAY_MS,
   planIntermediate,
   planRoot,
   positiveSerial,

@@ -46,7 +46,6 @@ export interface CaPlanParts extends Validity {
   readonly publicKey: PublicKey;
 }
 
-export const DAY_MS = 86_400_000;
 const SECOND_MS = 1000;
 
 /** digitalSignature lets the issuing key answer OCSP itself (RFC 6960 §4.2.2.2). */

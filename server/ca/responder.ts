@@ -6,7 +6,7 @@
 // Invariant: an answer ends before the certificate of who signed it. Never here: what is answered.
 
 import { createHmac } from 'node:crypto';
-import { CLOCK_GRACE_MS } from '../../core/lib/time.ts';
+import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
 import { bitString, sequence } from '../../io/crypto/der.ts';
 import { encodeTbs } from '../x509/certificate.ts';
 import { keyOfSecret, signAlike } from '../x509/derived-key.ts';
@@ -23,7 +23,7 @@ import { deriveSecret } from '../x509/keys.ts';
 import { encodeName } from '../x509/name.ts';
 import type { OcspSigner } from '../x509/ocsp-response.ts';
 import type { ChainLimits } from './chain-limits.ts';
-import { DAY_MS, positiveSerial } from './profile.ts';
+import { positiveSerial } from './profile.ts';
 
 const WEEK_MS = 7 * DAY_MS;
 /** No answer is valid for longer. */

@@ -8,7 +8,7 @@ import * as assert from 'uvu/assert';
 import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { Member, until } from '../testing/member.ts';
-import { type Outcome, runCommand } from './testing/command.ts';
+import { type CommandRun, runCommand } from './testing/command.ts';
 
 let directory = '';
 let a: Member;
@@ -27,7 +27,7 @@ test.after(async () => {
   rmSync(directory, { recursive: true });
 });
 
-function akamu(member: Member, ...args: readonly string[]): Promise<Outcome> {
+function akamu(member: Member, ...args: readonly string[]): Promise<CommandRun> {
   const config = join(directory, `${member.port}.toml`);
   const [key, cert] = ['key', 'cert'].map((name) => join(directory, 'ca', `${name}.pem`));
   const ca = `[[ca]]\nkey_file = "${key}"\ncert_file = "${cert}"\n`;

@@ -8,7 +8,7 @@ import * as assert from 'uvu/assert';
 import { freeStablePort } from '../../bench/rig/ports.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';
-import { type Outcome, runCommand } from './testing/command.ts';
+import { type CommandRun, runCommand } from './testing/command.ts';
 
 let directory = '';
 let member: Member;
@@ -23,13 +23,13 @@ test.after(async () => {
   rmSync(directory, { recursive: true });
 });
 
-async function akamuAt(port: number, args: readonly string[]): Promise<Outcome> {
+async function akamuAt(port: number, args: readonly string[]): Promise<CommandRun> {
   const file = join(directory, `${port}.toml`);
   writeFileSync(file, `[admin]\nlisten_addr = "127.0.0.1:${port}"\n`);
   return runCommand([...args, '--config', file]);
 }
 
-const akamu = (...args: string[]): Promise<Outcome> => akamuAt(member.port, args);
+const akamu = (...args: string[]): Promise<CommandRun> => akamuAt(member.port, args);
 
 test('words that make no sense are a wrong command line, and the right ones are named', async () => {
   const wrong: [args: string[], said: RegExp][] = [

@@ -8,7 +8,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type OpenedCa, openCa } from '../ca/ca.ts';
 import { Member } from '../testing/member.ts';
-import { type Outcome, runCommand } from './testing/command.ts';
+import { type CommandRun, runCommand } from './testing/command.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-renew-'));
 const at = (name: string): string => join(directory, name);
@@ -27,7 +27,7 @@ function open(keyFile: string, certFile: string, yearsAgo: number): OpenedCa {
   );
 }
 
-function renew(keyFile: string, certFile: string, ...more: string[]): Promise<Outcome> {
+function renew(keyFile: string, certFile: string, ...more: string[]): Promise<CommandRun> {
   const config = `[admin]\nlisten_addr = "unix:${at('none.sock')}"
 [ca]\nkey_file = "${at(keyFile)}"\ncert_file = "${at(certFile)}"\n`;
   writeFileSync(at('akamu.toml'), config);
@@ -69,7 +69,7 @@ test('an issuing certificate is revoked by its first digits, and what is none is
     `[admin]\nlisten_addr = "127.0.0.1:${member.port}"
 [ca]\nkey_file = "${join(files, 'key.pem')}"\ncert_file = "${join(files, 'cert.pem')}"\n`,
   );
-  const revoke = (serial: string): Promise<Outcome> => {
+  const revoke = (serial: string): Promise<CommandRun> => {
     return runCommand(['ca', 'root-list', '--revoke', serial, '--config', at('running.toml')]);
   };
   const certificate = new X509Certificate(readFileSync(join(files, 'cert.pem')));

@@ -2,6 +2,7 @@
 // Invariant: what is revoked is exactly what was shown before and agreed to.
 // Never here: what finds them (server/records).
 
+import { DAY_MS } from '../../core/lib/time.ts';
 import { printableData } from '../../io/printable.ts';
 import type { CertificateDetails, CertificateItem } from '../records/certificates.ts';
 import { CERTIFICATE_STATES } from '../records/states.ts';
@@ -26,7 +27,6 @@ import {
 import { wrap } from './layout.ts';
 import { read, show, withConfig } from './server-command.ts';
 
-const DAY_MS = 86_400_000;
 const TITLES = ['SERIAL', 'ENDS', 'STATE', 'NAMES'];
 /** More would be a decision about the CA, and not about certificates. */
 const MOST_REVOKED = 10_000;

@@ -9,7 +9,7 @@ import { freeStablePort } from '../../bench/rig/ports.ts';
 import { Member, until } from '../testing/member.ts';
 import { type ClusterStatus, isHealthy, statusPage } from './cluster-status.ts';
 import { painter } from './layout.ts';
-import { type Outcome, runCommand } from './testing/command.ts';
+import { type CommandRun, runCommand } from './testing/command.ts';
 
 let directory = '';
 
@@ -22,7 +22,7 @@ async function akamu(
   port: number,
   args: readonly string[],
   print?: (text: string) => void,
-): Promise<Outcome> {
+): Promise<CommandRun> {
   const file = join(directory, 'akamu.toml');
   writeFileSync(file, `[admin]\nlisten_addr = "127.0.0.1:${port}"\n`);
   return runCommand([...args, '--config', file], print && { print });

@@ -9,7 +9,7 @@ import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';
 import type { World } from './command.ts';
 import { listedSerial } from './found.ts';
-import { type Outcome, runCommand } from './testing/command.ts';
+import { type CommandRun, runCommand } from './testing/command.ts';
 
 let directory = '';
 let member: Member;
@@ -34,8 +34,8 @@ test.after(async () => {
   rmSync(directory, { recursive: true });
 });
 
-const akamu = (...args: string[]): Promise<Outcome> => runCommand([...args, '--config', config]);
-const akamuAsked = (ask: World['ask'], ...args: string[]): Promise<Outcome> => {
+const akamu = (...args: string[]): Promise<CommandRun> => runCommand([...args, '--config', config]);
+const akamuAsked = (ask: World['ask'], ...args: string[]): Promise<CommandRun> => {
   return runCommand([...args, '--config', config], { ask });
 };
 

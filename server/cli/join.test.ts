@@ -10,7 +10,7 @@ import * as assert from 'uvu/assert';
 import { freeStablePort } from '../../bench/rig/ports.ts';
 import { loadConfig } from '../../io/config/index.ts';
 import { BASE_URL, Member } from '../testing/member.ts';
-import { type Outcome, runCommand } from './testing/command.ts';
+import { type CommandRun, runCommand } from './testing/command.ts';
 
 const test = suite<{ directory: string; before: string; member: Member }>('cluster join');
 /** Where the others are; this process calls from 127.0.0.1. */
@@ -43,7 +43,7 @@ function copyCa(from: string, files: readonly string[] = ['key', 'cert', 'root']
   for (const file of files) copyFileSync(join(from, 'ca', `${file}.pem`), `data/ca/${file}.pem`);
 }
 
-function joinFrom(url: string, ...options: readonly string[]): Promise<Outcome> {
+function joinFrom(url: string, ...options: readonly string[]): Promise<CommandRun> {
   return runCommand(['cluster', 'join', url, ...options]);
 }
 

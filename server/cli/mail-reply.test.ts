@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Member } from '../testing/member.ts';
-import { type Outcome, runCommand } from './testing/command.ts';
+import { type CommandRun, runCommand } from './testing/command.ts';
 
 const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));
 const MAIL = 'From: alice@example.com\nSubject: Re: ACME: x\n\nhello\n';
@@ -33,7 +33,7 @@ test.after(async () => {
   rmSync(directory, { recursive: true });
 });
 
-const handOver = (...args: string[]): Promise<Outcome> => {
+const handOver = (...args: string[]): Promise<CommandRun> => {
   return runCommand(['mail-reply', ...args, '--config', config]);
 };
 

@@ -7,7 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freeStablePort } from '../../bench/rig/ports.ts';
 import { Member } from '../testing/member.ts';
-import { type Outcome, runCommand } from './testing/command.ts';
+import { type CommandRun, runCommand } from './testing/command.ts';
 
 let directory = '';
 
@@ -17,7 +17,10 @@ test.before.each(() => {
 test.after.each(() => rmSync(directory, { recursive: true }));
 
 /** Runs a command on the configuration of a member. */
-async function akamu(member: { name: string; port: number }, ...args: string[]): Promise<Outcome> {
+async function akamu(
+  member: { name: string; port: number },
+  ...args: string[]
+): Promise<CommandRun> {
   const file = join(directory, `${member.name}.toml`);
   const database = `[database]\nurl = "sqlite://${join(directory, `${member.name}.db`)}"\n`;
   writeFileSync(file, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n[gossip]\n${database}`);

@@ -7,7 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Member } from '../testing/member.ts';
 import type { World } from './command.ts';
-import { type Outcome, runCommand } from './testing/command.ts';
+import { type CommandRun, runCommand } from './testing/command.ts';
 
 let directory = '';
 let member: Member;
@@ -28,9 +28,10 @@ test.after(async () => {
 });
 
 /** On the host, where the key of the CA can be read. */
-const akamu = (...args: string[]): Promise<Outcome> => runCommand([...args, '--config', config]);
+const akamu = (...args: string[]): Promise<CommandRun> => runCommand([...args, '--config', config]);
 /** Elsewhere, with what the environment holds. */
-const away = (env: World['env'], ...args: string[]): Promise<Outcome> => runCommand(args, { env });
+const away = (env: World['env'], ...args: string[]): Promise<CommandRun> =>
+  runCommand(args, { env });
 
 test('what is wrong is said before the server is asked, or with its fix', async () => {
   const wrong: [args: string[], code: number, said: RegExp][] = [

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toBase64Url } from '../../core/lib/bytes.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { fromPem } from '../../io/files/pem.ts';
 import { recallTask } from '../duty/recalls.ts';
 import { isWithdrawn } from '../node/own-certificate.ts';
@@ -16,10 +17,9 @@ import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';
 import { parseCertificate } from '../x509/certificate.ts';
 import { findExtension, readAuthorityKeyIdentifier } from '../x509/extension-reader.ts';
-import { type Outcome, runCommand } from './testing/command.ts';
+import { type CommandRun, runCommand } from './testing/command.ts';
 
 const HOUR_MS = 3_600_000;
-const DAY_MS = 24 * HOUR_MS;
 let directory = '';
 let member: Member;
 let client: AcmeClient;
@@ -42,7 +42,7 @@ test.after(async () => {
 
 const issue = (name: string): Promise<object> =>
   client.certificate([member], `${name}.example.com`);
-const akamu = (...args: string[]): Promise<Outcome> => runCommand([...args, '--config', config]);
+const akamu = (...args: string[]): Promise<CommandRun> => runCommand([...args, '--config', config]);
 
 /** RFC 9773 §4.1. */
 function renewalIdOf(pem: string): string {

@@ -2,6 +2,7 @@
 // Invariant: what is recalled is exactly what was shown before and agreed to.
 // Never here: what becomes of a recall (server/duty/recalls.ts).
 
+import { DAY_MS } from '../../core/lib/time.ts';
 import type { CertificateItem } from '../records/certificates.ts';
 import type { RecallItem } from '../records/recalls.ts';
 import { AdminFailure, type AskedServer, askAdmin, requireAllowed } from './admin-client.ts';
@@ -11,7 +12,6 @@ import { EXIT, type ExitCode, type OptionValues, textOption, type World } from '
 import { dayOf, fetchFound, misused, momentOf, showFound } from './found.ts';
 import { show, withConfig } from './server-command.ts';
 
-const DAY_MS = 86_400_000;
 /** At once, as the server takes them. */
 const BATCH = 200;
 const MOST = 1_000_000;

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { until } from '../testing/member.ts';
-import { type Outcome, runCommand } from './testing/command.ts';
+import { type CommandRun, runCommand } from './testing/command.ts';
 
 const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));
 
@@ -25,7 +25,7 @@ function write(rest: string, name: string = file): void {
   writeFileSync(name, text);
 }
 
-const reload = (...args: string[]): Promise<Outcome> => {
+const reload = (...args: string[]): Promise<CommandRun> => {
   return runCommand(['--config', file, 'reload', ...args]);
 };
 

@@ -9,7 +9,7 @@ import { OperatorError } from '../../io/operator-error.ts';
 import type { World } from './command.ts';
 import { COMMANDS } from './commands.ts';
 import { programVersion, runCommandLine } from './run.ts';
-import { type Outcome, runCommand } from './testing/command.ts';
+import { type CommandRun, runCommand } from './testing/command.ts';
 
 interface Context {
   directory: string;
@@ -28,7 +28,10 @@ test.after.each((context) => {
   rmSync(context.directory, { recursive: true });
 });
 
-function akamu(args: readonly string[], serve: World['serve'] = async () => {}): Promise<Outcome> {
+function akamu(
+  args: readonly string[],
+  serve: World['serve'] = async () => {},
+): Promise<CommandRun> {
   return runCommand(args, { isJournal: true, serve });
 }
 

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Outcome, runCommand } from './testing/command.ts';
+import { type CommandRun, runCommand } from './testing/command.ts';
 
 const EVIL = 'a\u001b[31mb\nready yes\u009b\u202e';
 const UNPRINTABLE = /[\p{Cc}\p{Cf}]/u;
@@ -20,7 +20,7 @@ test.before(() => {
 test.after(() => rmSync(directory, { recursive: true }));
 
 /** Runs a command against this server, which hears nobody else. */
-async function akamuAt(server: Server, args: string[]): Promise<Outcome> {
+async function akamuAt(server: Server, args: string[]): Promise<CommandRun> {
   const socket = join(directory, 'admin.sock');
   await new Promise<void>((resolve) => server.listen(socket, resolve));
   try {

@@ -2,6 +2,7 @@
 // Invariant: whatever was sent by clients or typed by operators is text here. Never here: a page.
 
 import { assert } from '../../core/lib/assert.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { type Caller, refuseRole } from '../admin/route.ts';
 import { ROUTES } from '../admin/routes.ts';
 import { type Html, html } from '../welcome/html.ts';
@@ -33,8 +34,6 @@ const NAVIGATION: readonly (readonly [path: string, title: string, asks: string]
 
 /** The page for those who are limited to some CAs. */
 export const LIMITED = '/certificates';
-
-const DAY_MS = 86_400_000;
 
 export function frame(viewer: Viewer, title: string, content: Html): Html {
   const { who, caName, path } = viewer;

@@ -4,6 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Command } from '../../core/contract/input.ts';
 import type { Json } from '../../core/lib/json.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { done } from '../../core/step/command-answer.ts';
 import { createLog } from '../../io/log.ts';
 import type { OpenedCa } from '../ca/ca.ts';
@@ -11,8 +12,6 @@ import type { OperatorSide } from '../node/engine.ts';
 import { until } from '../testing/member.ts';
 import { watchDuty } from './duty.ts';
 import { awayMembers, endingCas } from './findings.ts';
-
-const DAY_MS = 86_400_000;
 
 /** A node whose core answers so. */
 function nodeOf(answers: (command: Command) => { readonly [name: string]: Json }): OperatorSide {

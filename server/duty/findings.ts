@@ -4,6 +4,7 @@
 // Never here: who is told, and whether he was told before.
 
 import type { LogStanding } from '../../core/issuance-log/status.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Room } from '../host/disk.ts';
 import type { OperatorSide } from '../node/engine.ts';
@@ -26,7 +27,6 @@ export interface Findings {
 }
 
 const MINUTE_MS = 60_000;
-const DAY_MS = 86_400_000;
 const MOST_VOTERS = 20;
 /** Some minutes are a restart. */
 const AWAY_MS = 5 * MINUTE_MS;

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { done, refusal } from '../../core/step/command-answer.ts';
 import { type Config, readConfig } from '../../io/config/index.ts';
 import { createLog } from '../../io/log.ts';
@@ -23,7 +24,6 @@ import { messageOf, waysOf } from './message.ts';
 import { noticeTasks } from './notices.ts';
 
 const MINUTE_MS = 60_000;
-const DAY_MS = 86_400_000;
 const ROOM: Room = { freeBytes: 50e9, diskBytes: 100e9 };
 let directory = '';
 let member: Member;

@@ -3,6 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Role } from '../../core/contract/role.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
 import type { LogFields } from '../../io/log.ts';
 import type { Caller } from '../admin/route.ts';
 import { newToken } from '../admin/token.ts';
@@ -12,7 +13,6 @@ import { withMembers } from '../testing/members.ts';
 import { Refusals } from './refusals.ts';
 
 const MINUTE_MS = 60_000;
-const DAY_MS = 1_440 * MINUTE_MS;
 const JANE: Caller = { id: 'j', name: 'jane', role: 'auditor' };
 const REVOKE = { method: 'POST', path: '/admin/revoke' } as const;
 

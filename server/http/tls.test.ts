@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { connect, createSecureContext, type SecureVersion } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { type Config, readConfig } from '../../io/config/index.ts';
 import { createLog } from '../../io/log.ts';
 import { OperatorError } from '../../io/operator-error.ts';
@@ -21,7 +22,6 @@ import { identitySource, ListenerTls } from './tls.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-tls-'));
 const [certFile, keyFile] = [join(directory, 'cert.pem'), join(directory, 'key.pem')];
-const DAY_MS = 86_400_000;
 const NOW_MS = Date.now();
 const authority = authorityOf('ec:P-256');
 

@@ -2,6 +2,7 @@
 // node that was, and tells months ahead when one ends, in the log and as a metric.
 // Invariant: a CA that cannot be opened again stays as it was. Never here: what is signed, and how.
 
+import { DAY_MS } from '../../core/lib/time.ts';
 import type { Config } from '../../io/config/index.ts';
 import type { Log } from '../../io/log.ts';
 import type { Metrics } from '../../io/metrics.ts';
@@ -21,7 +22,6 @@ export interface Watched {
 }
 
 const CHECK_MS = 5_000;
-const DAY_MS = 86_400_000;
 const MONTHS_MS = 180 * DAY_MS;
 
 /** Watches until the function is called that it returns. */

@@ -1,5 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { DAY_MS } from '../../core/lib/time.ts';
 import type { Record } from '../../core/record/record.ts';
 import { MemoryStore } from '../../io/store/memory.ts';
 import type { CertificateAuthority } from '../ca/ca.ts';
@@ -7,7 +8,6 @@ import type { CrlContent } from '../x509/crl.ts';
 import { buildList } from './crl-source.ts';
 
 const NOW_MS = 1_800_000_000_000;
-const DAY_MS = 86_400_000;
 const ORDER = {
   ca: 'one',
   number: 7,

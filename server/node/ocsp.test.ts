@@ -9,7 +9,7 @@ import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { equalBytes } from '../../core/lib/bytes.ts';
-import { formatTime } from '../../core/lib/time.ts';
+import { DAY_MS, formatTime } from '../../core/lib/time.ts';
 import { toPem } from '../../io/files/pem.ts';
 import { type OpenedCa, openCa } from '../ca/ca.ts';
 import type { CaKeyType } from '../x509/keys.ts';
@@ -17,7 +17,6 @@ import { generateCaKey } from '../x509/keys.ts';
 import { makeCsr } from '../x509/make-csr.ts';
 import { type OcspAnswer, type OcspOptions, OcspResponses } from './ocsp.ts';
 
-const DAY_MS = 86_400_000;
 const directory = mkdtempSync(join(tmpdir(), 'akamu-ocsp-'));
 const path = (name: string): string => join(directory, name);
 const random = (length: number): Uint8Array => new Uint8Array(randomBytes(length));

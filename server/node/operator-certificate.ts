@@ -3,11 +3,11 @@
 // be revoked. Never here: files, who is an operator.
 
 import { hash, randomBytes } from 'node:crypto';
-import { CLOCK_GRACE_MS } from '../../core/lib/time.ts';
+import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
 import { toPem } from '../../io/files/pem.ts';
 import type { CertificateAuthority } from '../ca/ca.ts';
 import { serialText } from '../ca/issue.ts';
-import { DAY_MS, positiveSerial, wholeSecond } from '../ca/profile.ts';
+import { positiveSerial, wholeSecond } from '../ca/profile.ts';
 import { signCertificate } from '../x509/certificate.ts';
 import {
   authorityKeyIdentifier,

@@ -11,7 +11,7 @@ import {
 } from '../../core/contract/identifier.ts';
 import type { OwnCertificateCommand } from '../../core/contract/input.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
-import { CLOCK_GRACE_MS } from '../../core/lib/time.ts';
+import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
 import { toPem } from '../../io/files/pem.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { CertificateAuthority } from '../ca/ca.ts';
@@ -19,7 +19,6 @@ import { generateCaKey } from '../x509/keys.ts';
 import { makeCsr } from '../x509/make-csr.ts';
 import type { OperatorView } from './engine.ts';
 
-const DAY_MS = 86_400_000;
 const LIFETIME_MS = 30 * DAY_MS;
 
 /** PEM: a certificate with those above it, and its key. */

@@ -7,13 +7,12 @@ import type { CaPolicy, Policy } from '../../core/contract/policy.ts';
 import { MTC_PROFILE, type Profile } from '../../core/contract/profile.ts';
 import { CHALLENGE_TYPES } from '../../core/contract/validation.ts';
 import { toBase64, toBase64Url } from '../../core/lib/bytes.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
 import type { CaConfig, Config } from '../../io/config/index.ts';
 import type { CertificateAuthority, OpenedCa } from '../ca/ca.ts';
 import { OID } from '../x509/oids.ts';
 import { profilesOf } from './profiles.ts';
 import { rulesOf } from './rules.ts';
-
-const DAY_MS = 86_400_000;
 
 /** The opened CAs by id. */
 export type Authorities = ReadonlyMap<string, OpenedCa>;

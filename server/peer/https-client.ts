@@ -87,7 +87,7 @@ export class PeerClient {
   /** Rejects with NoAnswer. */
   post(request: PeerRequest): Promise<PeerResponse> {
     return new Promise((resolve, reject) => {
-      new Call(this.#agent, request, resolve, reject).start();
+      new Post(this.#agent, request, resolve, reject).start();
     });
   }
 
@@ -110,7 +110,7 @@ export class NoAnswer extends Error {
 }
 
 /** One call, as undici tells of it. */
-class Call implements Dispatcher.DispatchHandler {
+class Post implements Dispatcher.DispatchHandler {
   readonly #agent: Agent;
   readonly #request: PeerRequest;
   readonly #resolve: (response: PeerResponse) => void;

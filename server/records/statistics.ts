@@ -5,6 +5,7 @@
 // Never here: how they are drawn.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { TERMS } from '../../core/record/search-terms.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import { wordsOf } from './problems.ts';
@@ -45,7 +46,6 @@ export interface Statistics {
   readonly reasons: readonly Reason[];
 }
 
-const DAY_MS = 86_400_000;
 const WEEK_MS = 7 * DAY_MS;
 const WEEKS = 13;
 /** Clients renew in the last third of the time of a certificate, or in its last month. */

@@ -3,9 +3,10 @@
 import { createHash, X509Certificate } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { bitString, explicit, integer, nullValue, sequence, time } from '../../io/crypto/der.ts';
 import { fromPem, toPem } from '../../io/files/pem.ts';
-import { DAY_MS, planIntermediate, planRoot } from '../ca/profile.ts';
+import { planIntermediate, planRoot } from '../ca/profile.ts';
 import { parseCertificate, readCertificate, signCertificate } from './certificate.ts';
 import {
   findExtension,

@@ -8,7 +8,7 @@ import type { Identifier } from '../../core/contract/identifier.ts';
 import { isForDomains, type OfferedType } from '../../core/contract/validation.ts';
 import { fromBase64, toBase64Url } from '../../core/lib/bytes.ts';
 import type { JsonObject } from '../../core/lib/json.ts';
-import { formatTime } from '../../core/lib/time.ts';
+import { DAY_MS, formatTime } from '../../core/lib/time.ts';
 import { EPOCH_MS, MS } from '../lib/clock.ts';
 import { encodeToken, type SimKey } from '../lib/crypto.ts';
 import {
@@ -29,7 +29,6 @@ import { PROPAGATION_US } from './internet.ts';
 
 /** Looks at one thing before a client gives up on it. */
 const MOST_POLLS = 60;
-const DAY_MS = 86_400_000;
 /** How long a record is good that says when it ends. */
 const RECORD_MS = 60_000;
 /** What a client remembers of each kind. */

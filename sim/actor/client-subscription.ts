@@ -4,13 +4,12 @@
 // the first certificate (client-certificate.ts).
 
 import type { JsonObject } from '../../core/lib/json.ts';
-import { formatTime } from '../../core/lib/time.ts';
+import { DAY_MS, formatTime } from '../../core/lib/time.ts';
 import { EPOCH_MS, MS, SECOND } from '../lib/clock.ts';
 import { done, failure, go, pathOf, type Scene, type Stages } from './client-flow.ts';
 
 const LIFETIME_SECS = 10;
 const LASTS_MS = 12 * 3_600_000;
-const DAY_MS = 86_400_000;
 /** Half of a lifetime and a bit: each time there is another certificate. */
 const PAUSE_US = 6 * SECOND;
 const FETCHES = 4;

@@ -13,7 +13,7 @@ import { MS, SECOND } from '../lib/clock.ts';
 import { stream } from '../lib/prng.ts';
 import type { Decision, OperatorDecision, Planner } from '../plan/plan.ts';
 import type { Reply } from '../world/observation.ts';
-import type { Actor, ActorFactory, Call, World } from '../world/world.ts';
+import type { Actor, ActorFactory, OpenRequest, World } from '../world/world.ts';
 import { plainRequest } from './client-request.ts';
 import { commandOf, drawAct, idOf, isAct, isPossible } from './operator-acts.ts';
 import { planActs } from './operator-plan.ts';
@@ -219,7 +219,7 @@ class Operators implements Actor {
   }
 
   #talk(
-    say: (replied: (reply: Reply) => void) => Call,
+    say: (replied: (reply: Reply) => void) => OpenRequest,
     replied: (reply: Reply | undefined) => void,
   ): void {
     this.#open++;

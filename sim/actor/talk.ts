@@ -3,12 +3,12 @@
 
 import { MS } from '../lib/clock.ts';
 import type { Reply } from '../world/observation.ts';
-import type { Call, World } from '../world/world.ts';
+import type { OpenRequest, World } from '../world/world.ts';
 
 /** `replied` gets nothing when no answer came in time. */
 export function talk(
   world: World,
-  say: (replied: (reply: Reply) => void) => Call,
+  say: (replied: (reply: Reply) => void) => OpenRequest,
   replied: (reply: Reply | undefined) => void,
 ): void {
   let isOver = false;

@@ -1,11 +1,10 @@
 // What a correct CA says of an order: how it stands (RFC 8555 §7.1.6), and what has come of its CSR.
 // Invariant and never here: see model.ts.
 
+import { DAY_MS } from '../../core/lib/time.ts';
 import { authorizationStatus, orderMade, registerMember, rung } from '../../core/object/records.ts';
 import type { Record } from '../../core/record/record.ts';
-import type { Outcome, Shelf } from './model.ts';
-
-const DAY_MS = 86_400_000;
+import type { Shelf, StatusText } from './model.ts';
 
 /** The status of an order by its own state and its authorizations' (§7.1.6). */
 export function statusOf(shelf: Shelf, order: Record, nowMs: number): string {
@@ -25,7 +24,7 @@ export function statusOf(shelf: Shelf, order: Record, nowMs: number): string {
 }
 
 /** What came of a CSR: of one that the CA has refused, the reason. */
-export function resultsOf(order: Record): readonly Outcome[] {
+export function resultsOf(order: Record): readonly StatusText[] {
   if (rung(order, 'status') !== 'invalid') return ['200'];
   const type = String(registerMember(order, 'error', 'type'));
   const status = registerMember(order, 'error', 'status');

@@ -10,7 +10,7 @@ import type { Record } from '../../core/record/record.ts';
 import type { RequestFacts } from '../actor/exchange-facts.ts';
 import { serialIn } from '../actor/serial-number.ts';
 import { POLICY } from '../world/build.ts';
-import type { Outcome, Shelf } from './model.ts';
+import type { Shelf, StatusText } from './model.ts';
 
 /** §3.1.1, §3.2: the clock of the node counts; and the CA signs for so long at most. */
 export function isRenewable(wish: Json | undefined, nowMs: number): boolean {
@@ -28,7 +28,7 @@ export function isRenewable(wish: Json | undefined, nowMs: number): boolean {
 }
 
 /** A look at an order, or its end (§3.1.2). */
-export function cancellation({ payload }: RequestFacts, order: Record): Outcome {
+export function cancellation({ payload }: RequestFacts, order: Record): StatusText {
   if (payload === undefined) return '200';
   if (orderMade(order).autoRenewal === undefined) return '400 malformed';
   const isOpen = rung(order, 'status') === 'valid' && order.fields['canceled'] === undefined;
@@ -41,7 +41,7 @@ export function subscription(
   order: Record | undefined,
   isGone: boolean,
   nowMs: number,
-): readonly Outcome[] {
+): readonly StatusText[] {
   const made = order && orderMade(order);
   if (order === undefined || made?.autoRenewal === undefined) return ['404 malformed'];
   const isClosed = !made.autoRenewal.allowsGet && account !== made.account;

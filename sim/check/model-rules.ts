@@ -8,7 +8,7 @@ import type { Json } from '../../core/lib/json.ts';
 import { authorizationMade, orderMade, registerMember } from '../../core/object/records.ts';
 import type { Record } from '../../core/record/record.ts';
 import { KEYED } from '../world/profiles.ts';
-import type { Outcome, Shelf } from './model.ts';
+import type { Shelf, StatusText } from './model.ts';
 
 /** A name as an order asks for it. */
 export interface Wish extends Identifier {
@@ -21,7 +21,7 @@ export function refusedNames(
   account: string,
   profile: Json | undefined,
   names: readonly Wish[],
-): readonly Outcome[] | undefined {
+): readonly StatusText[] | undefined {
   // §4.3: the name is below that domain.
   const isLost = names.some(({ value, ancestorDomain: domain }) => {
     return domain !== undefined && !value.endsWith(`.${domain}`);
@@ -65,7 +65,7 @@ export function isClosedNow(shelf: Pick<Shelf, 'policy' | 'get'>, order: Record)
 }
 
 /** Where orders are counted there may be too many of them. */
-export function crowded({ policy }: Shelf): readonly Outcome[] {
+export function crowded({ policy }: Shelf): readonly StatusText[] {
   return policy.rules?.ordersPerHour === undefined ? [] : ['429 rateLimited'];
 }
 

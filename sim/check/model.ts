@@ -55,11 +55,11 @@ export interface Shelf {
 }
 
 /** A status, or a problem type with its status: `200`, `401 unauthorized`. */
-export type Outcome = string;
+export type StatusText = string;
 
-export const ANY: readonly Outcome[] = ['*'];
+export const ANY: readonly StatusText[] = ['*'];
 
-const BENT: { readonly [B in Bend]: Outcome } = {
+const BENT: { readonly [B in Bend]: StatusText } = {
   url: '403 unauthorized',
   signature: '400 malformed',
   nonce: '400 badNonce',
@@ -69,7 +69,11 @@ const BENT: { readonly [B in Bend]: Outcome } = {
 };
 
 /** The outcomes that are right before the request is carried out; badNonce is judged elsewhere. */
-export function outcomesOf(facts: RequestFacts, shelf: Shelf, nowMs: number): readonly Outcome[] {
+export function outcomesOf(
+  facts: RequestFacts,
+  shelf: Shelf,
+  nowMs: number,
+): readonly StatusText[] {
   if (!facts.isGenuine) return ['4xx'];
   const refusals = refusalsOf(facts, shelf);
   if (refusals.length > 0) return refusals;
@@ -78,7 +82,7 @@ export function outcomesOf(facts: RequestFacts, shelf: Shelf, nowMs: number): re
 }
 
 /** What is wrong with a request before it gets to its resource (§6.2–6.5): any of it may be said. */
-function refusalsOf(facts: RequestFacts, shelf: Shelf): readonly Outcome[] {
+function refusalsOf(facts: RequestFacts, shelf: Shelf): readonly StatusText[] {
   const { bend, account, thumbprint } = facts;
   const holder = account === undefined ? undefined : shelf.get('account', account);
   // A signature can only be checked with a key, and this node may not know the account yet.
@@ -93,7 +97,7 @@ function refusalsOf(facts: RequestFacts, shelf: Shelf): readonly Outcome[] {
   return accountKey(holder).thumbprint === thumbprint ? [] : ['400 malformed'];
 }
 
-type Rule = (facts: RequestFacts, shelf: Shelf, nowMs: number) => readonly Outcome[];
+type Rule = (facts: RequestFacts, shelf: Shelf, nowMs: number) => readonly StatusText[];
 
 const RULES: { readonly [route: string]: Rule } = {
   directory: () => ['200'],
@@ -148,7 +152,7 @@ const RULES: { readonly [route: string]: Rule } = {
 function registration(
   { thumbprint, spkiHash = '', payload, inner }: RequestFacts,
   shelf: Shelf,
-): readonly Outcome[] {
+): readonly StatusText[] {
   const known = shelf.accountsOf(thumbprint!).map((id) => shelf.get('account', id)!);
   const holder = known.find((account) => accountKey(account).thumbprint === thumbprint);
   if (holder !== undefined) {
@@ -166,7 +170,7 @@ function registration(
 }
 
 /** §7.3.4: an external account key is good for one account, unless it is one for all. */
-function binding(kid: string, isForged: boolean, shelf: Shelf): readonly Outcome[] {
+function binding(kid: string, isForged: boolean, shelf: Shelf): readonly StatusText[] {
   const record = shelf.get('eab', kid);
   const isWithdrawn = record !== undefined && rung(record, 'status') === 'revoked';
   const isKnown = POLICY.eabKeys.has(kid) || record?.fields['secret'] !== undefined;
@@ -196,7 +200,7 @@ function ordering(
   { payload, account }: RequestFacts,
   shelf: Shelf,
   nowMs: number,
-): readonly Outcome[] {
+): readonly StatusText[] {
   const profile = payload?.['profile'];
   if (profile !== undefined && !shelf.policy.profiles!.has(String(profile)))
     return ['400 invalidProfile'];
@@ -213,7 +217,7 @@ function replacing(
   names: readonly Identifier[],
   shelf: Shelf,
   nowMs: number,
-): readonly Outcome[] {
+): readonly StatusText[] {
   if (!isPeriod(payload?.['notAfter'], nowMs)) return ['400 malformed'];
   if (!isRenewable(payload?.['auto-renewal'], nowMs)) return ['400 malformed'];
   const replaces = payload?.['replaces'];
@@ -255,8 +259,8 @@ function owned(
   { ids, account }: RequestFacts,
   shelf: Shelf,
   kind: 'order' | 'authorization' | 'certificate',
-  then: (record: Record) => readonly Outcome[],
-): readonly Outcome[] {
+  then: (record: Record) => readonly StatusText[],
+): readonly StatusText[] {
   const record = shelf.get(kind, ids[0]!);
   if (record === undefined) return ['404 malformed'];
   const { account: owner } = MADE[kind](record);
@@ -275,7 +279,7 @@ function finalization(
   shelf: Shelf,
   order: Record,
   nowMs: number,
-): readonly Outcome[] {
+): readonly StatusText[] {
   const status = statusOf(shelf, order, nowMs);
   if (registerMember(order, 'csr', 'csr') === payload?.['csr']) return resultsOf(order);
   if (status !== 'ready') return ['403 orderNotReady'];
@@ -318,7 +322,7 @@ function isAttested(order: Record, spkiHash: string, shelf: Shelf): boolean {
 }
 
 /** §7.5.1: a decided challenge is only shown; of an authorization one is tried at a time. */
-function challenge(facts: RequestFacts, record: Record, nowMs: number): readonly Outcome[] {
+function challenge(facts: RequestFacts, record: Record, nowMs: number): readonly StatusText[] {
   const type = authorizationMade(record).challenges.find((one) => one === facts.ids[1]);
   if (type === undefined) return ['404 malformed'];
   if (facts.payload === undefined) return ['200'];
@@ -333,7 +337,7 @@ function revocation(
   { payload, account, spkiHash }: RequestFacts,
   shelf: Shelf,
   nowMs: number,
-): readonly Outcome[] {
+): readonly StatusText[] {
   const record = certificateOf(shelf, String(payload?.['certificate']));
   if (record === undefined) return ['404 malformed'];
   const made = certificateMade(record);
@@ -357,7 +361,7 @@ function certificateOf(shelf: Shelf, text: string): Record | undefined {
 }
 
 /** §7.3.5: the new key must be nobody's. */
-function keyChange({ account, inner, payload }: RequestFacts, shelf: Shelf): readonly Outcome[] {
+function keyChange({ account, inner, payload }: RequestFacts, shelf: Shelf): readonly StatusText[] {
   const { thumbprint, spkiHash } = inner!.key!;
   if (shelf.get('compromised-key', spkiHash) !== undefined) return ['400 badPublicKey'];
   const text = fromUtf8(fromBase64Url(String(payload!['payload']))!)!;

@@ -10,7 +10,7 @@ import { MUTANTS } from '../mutants/all.ts';
 import { readArguments } from './arguments.ts';
 import { inOrder } from './jobs.ts';
 import { trySeed } from './seed.ts';
-import type { Outcome, Task, Work } from './work.ts';
+import type { Task, Work, WorkResult } from './work.ts';
 
 const PROGRAM = fileURLToPath(new URL('./main.js', import.meta.url));
 const SMALL = ['--nodes', '2', '--clients', '2', '--safety-secs', '10'];
@@ -41,8 +41,8 @@ async function all<K extends keyof Work>(
   jobs: number,
   kind: K,
   tasks: readonly Task<K>[],
-): Promise<readonly Outcome<K>[]> {
-  const outcomes: Outcome<K>[] = [];
+): Promise<readonly WorkResult<K>[]> {
+  const outcomes: WorkResult<K>[] = [];
   for await (const outcome of inOrder(jobs, kind, tasks)) outcomes.push(outcome);
   return outcomes;
 }

@@ -4,7 +4,7 @@
 
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { type Outcome, perform, type Task, type Work } from './work.ts';
+import { perform, type Task, type Work, type WorkResult } from './work.ts';
 
 /** Tasks for each thread that may be done before their turn, while a long one goes on. */
 const MOST_AHEAD = 16;
@@ -17,13 +17,13 @@ export async function* inOrder<K extends keyof Work>(
   jobs: number,
   kind: K,
   tasks: Iterable<Task<K>>,
-): AsyncGenerator<Outcome<K>, void> {
+): AsyncGenerator<WorkResult<K>, void> {
   if (jobs === 1) {
     for (const task of tasks) yield perform(kind, task);
     return;
   }
   const threads = new Threads(jobs);
-  const waiting: Promise<Outcome<K>>[] = [];
+  const waiting: Promise<WorkResult<K>>[] = [];
   try {
     for (const task of tasks) {
       const outcome = threads.perform(kind, task);
@@ -49,7 +49,7 @@ class Threads {
     this.#most = most;
   }
 
-  async perform<K extends keyof Work>(kind: K, task: Task<K>): Promise<Outcome<K>> {
+  async perform<K extends keyof Work>(kind: K, task: Task<K>): Promise<WorkResult<K>> {
     const thread = this.#idle.pop() ?? this.#start() ?? (await this.#nextIdle());
     thread.postMessage([kind, task]);
     // Rejects when the thread dies.

@@ -38,12 +38,12 @@ export const WORK: Work = {
 };
 
 /** Does one task of a kind. */
-export function perform<K extends keyof Work>(kind: K, task: Task<K>): Outcome<K> {
-  return (WORK[kind] as (task: Task<K>) => Outcome<K>)(task);
+export function perform<K extends keyof Work>(kind: K, task: Task<K>): WorkResult<K> {
+  return (WORK[kind] as (task: Task<K>) => WorkResult<K>)(task);
 }
 
 export type Task<K extends keyof Work> = Parameters<Work[K]>[0];
-export type Outcome<K extends keyof Work> = ReturnType<Work[K]>;
+export type WorkResult<K extends keyof Work> = ReturnType<Work[K]>;
 
 function named<T extends { readonly name: string }>(all: readonly T[], name: string): T {
   return all.find((one) => one.name === name)!;

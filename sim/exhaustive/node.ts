@@ -17,10 +17,10 @@ import { askOf, receive } from '../../core/replica/receive.ts';
 import {
   type Change,
   emptyReplica,
-  type Outcome,
   pullEverything,
   purge,
   type ReplicaState,
+  type ReplicaUpdate,
   reincarnate,
   write,
 } from '../../core/replica/replica.ts';
@@ -155,7 +155,7 @@ export class Nodes {
     return page;
   }
 
-  #after(node: SmallNode, { state, put, remove }: Outcome): Taken {
+  #after(node: SmallNode, { state, put, remove }: ReplicaUpdate): Taken {
     const records = new Map(node.records);
     let wrong: string | undefined;
     for (const record of put) {

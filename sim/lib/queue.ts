@@ -8,7 +8,7 @@ export interface Timer {
   cancel(): void;
 }
 
-class Entry implements Timer {
+class QueueEntry implements Timer {
   readonly atUs: number;
   readonly order: number;
   action: (() => void) | undefined;
@@ -25,7 +25,7 @@ class Entry implements Timer {
 }
 
 export class Queue {
-  readonly #heap: Entry[] = [];
+  readonly #heap: QueueEntry[] = [];
   #scheduled = 0;
   #nowUs = 0;
 
@@ -46,7 +46,7 @@ export class Queue {
   /** Schedules; a moment in the past counts as now. */
   add(atUs: number, action: () => void): Timer {
     const moment = Math.max(atUs, this.#nowUs);
-    const entry = new Entry(moment, this.#scheduled++, action);
+    const entry = new QueueEntry(moment, this.#scheduled++, action);
     const heap = this.#heap;
     let at = heap.length;
     heap.push(entry);
@@ -93,6 +93,6 @@ export class Queue {
   }
 }
 
-function isBefore(a: Entry, b: Entry): boolean {
+function isBefore(a: QueueEntry, b: QueueEntry): boolean {
   return a.atUs < b.atUs || (a.atUs === b.atUs && a.order < b.order);
 }

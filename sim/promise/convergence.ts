@@ -3,10 +3,11 @@
 // Sees: a node that stays behind, contents that differ under equal vectors, a digest that does not
 // follow its contents. Cannot see: in which order it happened. Excuses: what may have been swept.
 
+import { DAY_MS } from '../../core/lib/time.ts';
 import { sameJson } from '../../core/record/canonical.ts';
 import type { Record } from '../../core/record/record.ts';
 import { isTombstone } from '../../core/record/schema.ts';
-import { advance, DAY_MS, digestFrom, EMPTY_DIGEST } from '../../core/replica/digest.ts';
+import { advance, digestFrom, EMPTY_DIGEST } from '../../core/replica/digest.ts';
 import { replicaFrom } from '../../core/replica/facts.ts';
 import { sameVector } from '../../core/replica/version-vector.ts';
 import type { Checker, Finding } from '../check/checker.ts';

@@ -57,7 +57,7 @@ interface Shown {
   readonly atUs: number;
 }
 
-interface Call {
+interface WatchedRequest {
   /** The highest rung of its object that any client was shown before; undefined: it was not shown. */
   readonly rank: number | undefined;
   readonly object: string;
@@ -68,7 +68,7 @@ export function oldStates(): Checker {
   const best = new Map<string, Shown>();
   /** When each nonce was given out; undefined for those that were used. */
   const nonces = new Map<string, number | undefined>();
-  const open = new Map<number, Call>();
+  const open = new Map<number, WatchedRequest>();
   let isCalm: boolean | undefined;
   return {
     name: 'old-states',
@@ -103,7 +103,7 @@ function callOf(
   { web, atUs }: Extract<Observation, { kind: 'call' }>,
   best: ReadonlyMap<string, Shown>,
   nonces: Map<string, number | undefined>,
-): Call {
+): WatchedRequest {
   const { route, ids, nonce, bend } = factsOf(web);
   const object = `${KIND_OF[route]}/${ids[0]}`;
   const givenUs = nonce === undefined || !nonces.has(nonce) ? atUs : nonces.get(nonce);
@@ -116,7 +116,7 @@ function callOf(
 }
 
 function judge(
-  { object, rank, isFirstUse }: Call,
+  { object, rank, isFirstUse }: WatchedRequest,
   { node, reply, atUs }: Extract<Observation, { kind: 'reply' }>,
   best: Map<string, Shown>,
   world: WorldView,

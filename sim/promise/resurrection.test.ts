@@ -1,10 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { EPOCH_MS } from '../lib/clock.ts';
 import { History, record } from '../testing/history.ts';
 import { resurrection } from './resurrection.ts';
 
-const DAY_MS = 86_400_000;
 const order = (expiresMs: number, seq: number) => {
   const made = { at: 'x', value: { expiresMs } };
   return record('order/a', { made, status: 'pending' }, 'n0.1', seq);

@@ -9,7 +9,7 @@ import { describe, timeText } from '../trace/line.ts';
 import type { TraceSink } from '../trace/recorder.ts';
 import type { Observation } from '../world/observation.ts';
 import type { Expectation, Golden, Scenario } from './scenario.ts';
-import type { Outcome } from './shrink.ts';
+import type { PlanResult } from './shrink.ts';
 
 export interface Judged {
   readonly result: Result;
@@ -29,7 +29,7 @@ export function brokenPromises({ failure, violations }: Result): readonly string
 }
 
 /** What a search wants to know of a run. */
-export function outcomeOf(result: Result): Outcome {
+export function outcomeOf(result: Result): PlanResult {
   const isCrash = result.failure !== undefined;
   return {
     promises: brokenPromises(result),

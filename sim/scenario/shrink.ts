@@ -9,7 +9,7 @@ import { type Scenario, writeScenario } from './scenario.ts';
 import { PASSES } from './shrink-passes.ts';
 
 /** What came of running a plan. */
-export interface Outcome {
+export interface PlanResult {
   /** The promises it broke. */
   readonly promises: readonly string[];
   readonly events: number;
@@ -18,7 +18,7 @@ export interface Outcome {
 }
 
 /** Runs a plan; may stop after so many events. */
-export type Attempt = (plan: Plan, maxEvents: number) => Outcome;
+export type Attempt = (plan: Plan, maxEvents: number) => PlanResult;
 
 export interface ShrinkOptions {
   /** Runs that may be made; the smallest plan found by then is the result. */
@@ -46,11 +46,11 @@ export class Search {
   readonly #allowed: ReadonlySet<string>;
   readonly #tried = new Set<string>();
   #plan: Plan;
-  #outcome: Outcome;
+  #outcome: PlanResult;
   #runs = 0;
 
   constructor(
-    start: { readonly plan: Plan; readonly outcome: Outcome; readonly promise: string },
+    start: { readonly plan: Plan; readonly outcome: PlanResult; readonly promise: string },
     attempt: Attempt,
     options: ShrinkOptions,
   ) {
@@ -66,7 +66,7 @@ export class Search {
     return this.#plan;
   }
 
-  get outcome(): Outcome {
+  get outcome(): PlanResult {
     return this.#outcome;
   }
 

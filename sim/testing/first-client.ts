@@ -13,7 +13,7 @@ import { momentsOf } from '../plan/faults.ts';
 import type { Options } from '../plan/options.ts';
 import type { ClientDecision, Decision } from '../plan/plan.ts';
 import type { Reply } from '../world/observation.ts';
-import type { Actor, Call, World } from '../world/world.ts';
+import type { Actor, OpenRequest, World } from '../world/world.ts';
 
 type Body = { readonly [member: string]: Json };
 
@@ -63,7 +63,7 @@ class FirstClient {
   #kid = '';
   #flows = 0;
   #flow: string | undefined;
-  #call: Call | undefined;
+  #call: OpenRequest | undefined;
   #timeout: Timer | undefined;
   #tries = 0;
 

@@ -3,6 +3,7 @@
 // Invariant: they are what servers write down of their own, so no client ever asks for one.
 // Never here: how many there are (plan/options.ts).
 
+import { DAY_MS } from '../../core/lib/time.ts';
 import { first } from '../../core/record/lattice.ts';
 import type { KeyedHash } from '../../core/replica/digest.ts';
 import { changedFacts } from '../../core/replica/facts.ts';
@@ -11,7 +12,6 @@ import { EPOCH_MS } from '../lib/clock.ts';
 import type { SimCrypto } from '../lib/crypto.ts';
 import type { Disk } from './disk.ts';
 
-const DAY_MS = 86_400_000;
 const ORIGIN = 'archive.1';
 const STAMP = '000000000001-0000-archive';
 

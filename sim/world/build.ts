@@ -6,6 +6,7 @@
 import { issuerOf } from '../../core/contract/descriptor.ts';
 import type { Policy } from '../../core/contract/policy.ts';
 import { assert } from '../../core/lib/assert.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { Node } from '../../core/node.ts';
 import { changedFacts, replicaFrom } from '../../core/replica/facts.ts';
 import { emptyReplica, type ReplicaState } from '../../core/replica/replica.ts';
@@ -20,7 +21,6 @@ import { withRules } from './rules.ts';
 import type { Build, Stage } from './stage.ts';
 
 export const BASE_URL = 'https://ca.sim';
-const DAY_MS = 86_400_000;
 /** An external account key that is good for any number of accounts; the others are good for one. */
 export const SHARED_KID = 'kid-shared';
 const KIDS = ['kid-0', 'kid-1', 'kid-2', 'kid-3', SHARED_KID] as const;

@@ -7,7 +7,7 @@
 import type { Effect } from '../../core/contract/effect.ts';
 import type { Changes, CrashPoint } from './observation.ts';
 
-type Entry =
+type EffectEntry =
   | { readonly kind: 'changes'; readonly changes: Changes }
   | { readonly kind: 'effect'; readonly effect: Effect };
 
@@ -27,7 +27,7 @@ export interface EffectLogHost {
 export class EffectLog {
   readonly #host: EffectLogHost;
   /** What has not been handed to the disk: changes, and effects that wait behind them. */
-  #waiting: Entry[] = [];
+  #waiting: EffectEntry[] = [];
   /** Effects behind the commit under way, undefined when there is none. */
   #behindFlight: Effect[] | undefined;
   #inFlight: readonly Changes[] = [];
@@ -90,10 +90,10 @@ export class EffectLog {
 }
 
 /** Takes entries up to the first change behind a load. */
-function nextGroup(waiting: readonly Entry[]): {
+function nextGroup(waiting: readonly EffectEntry[]): {
   readonly changes: readonly Changes[];
   readonly behind: Effect[];
-  readonly rest: Entry[];
+  readonly rest: EffectEntry[];
 } {
   const changes: Changes[] = [];
   const behind: Effect[] = [];

@@ -50,7 +50,7 @@ export interface WorldView {
 }
 
 /** A request under way. */
-export interface Call {
+export interface OpenRequest {
   readonly call: number;
   /** The client closes the connection: no reply will come. */
   abandon(): void;
@@ -68,11 +68,16 @@ export interface World extends WorldView {
    * A client sends a request to a node. The reply may never come: the network loses messages, so a
    * client has a timeout of its own and abandons the call.
    */
-  send(client: number, node: number, web: WebRequest, replied: (reply: Reply) => void): Call;
+  send(client: number, node: number, web: WebRequest, replied: (reply: Reply) => void): OpenRequest;
   /** An operator says something at a node's admin listener; may get lost like a request. */
-  command(client: number, node: number, command: Command, replied: (reply: Reply) => void): Call;
+  command(
+    client: number,
+    node: number,
+    command: Command,
+    replied: (reply: Reply) => void,
+  ): OpenRequest;
   /** An operator wants a node to have a new KEM key; as above. */
-  rotate(client: number, node: number, replied: (reply: Reply) => void): Call;
+  rotate(client: number, node: number, replied: (reply: Reply) => void): OpenRequest;
   /** A node was removed from the cluster: somebody stops its machine for good. */
   retire(node: number): void;
   isRetired(node: number): boolean;

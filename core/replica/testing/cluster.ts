@@ -5,12 +5,12 @@
 
 import * as assert from 'uvu/assert';
 import type { Json } from '../../lib/json.ts';
+import { DAY_MS } from '../../lib/time.ts';
 import { compareText, sameJson } from '../../record/canonical.ts';
 import { compare, type Fields } from '../../record/merge.ts';
 import { keyText, type Record } from '../../record/record.ts';
 import { expiresMsOf, isDeletable, isTombstone } from '../../record/schema.ts';
 import { beginCount, count } from '../count.ts';
-import { DAY_MS } from '../digest.ts';
 import { changedFacts, replicaFrom } from '../facts.ts';
 import { type Ask, askToJson, pageToJson, readAsk, readPage } from '../page.ts';
 import { askOf, receive } from '../receive.ts';
@@ -20,10 +20,10 @@ import {
   emptyReplica,
   expire,
   horizonMs,
-  type Outcome,
   pullEverything,
   purge,
   type ReplicaState,
+  type ReplicaUpdate,
   reincarnate,
   vectorOf,
   write,
@@ -109,7 +109,7 @@ export class Cluster {
   }
 
   /** Makes an outcome durable, as one transaction would. */
-  commit(node: Node, outcome: Outcome): void {
+  commit(node: Node, outcome: ReplicaUpdate): void {
     for (const record of outcome.put) {
       const dot = dotText(record.dot);
       const event = this.history.get(dot);

@@ -3,6 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../../../core/lib/json.ts';
+import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Selection } from '../../../core/record/columns.ts';
 import type { Record } from '../../../core/record/record.ts';
 import { type Cell, rowOf } from '../row.ts';
@@ -12,8 +13,6 @@ import { connectSqlite, type SqliteConnection } from './sqlite-driver.ts';
 import { APPLICATION_ID, migrate } from './sqlite-open.ts';
 import { selectionQuery } from './sqlite-select.ts';
 import { VIEW_NAMES } from './views.ts';
-
-const DAY_MS = 86_400_000;
 
 function withDatabase(run: (database: SqliteConnection) => void): void {
   const database = connectSqlite(':memory:');

@@ -3,6 +3,7 @@
 
 import * as assert from 'uvu/assert';
 import type { Json } from '../../../core/lib/json.ts';
+import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Record } from '../../../core/record/record.ts';
 import { StoreError } from '../store.ts';
 import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
@@ -11,8 +12,6 @@ import { openMariadb } from './mariadb.ts';
 import { lockName } from './mariadb-open.ts';
 import { openPostgres } from './postgres.ts';
 import { MIGRATIONS } from './schema.ts';
-
-const DAY_MS = 86_400_000;
 
 async function failureOf(promise: Promise<unknown>): Promise<StoreError> {
   const error = await promise.catch((reason: unknown) => reason);

@@ -3,7 +3,7 @@
 import type { World } from '../command.ts';
 import { runCommandLine } from '../run.ts';
 
-export interface Outcome {
+export interface CommandRun {
   readonly code: number;
   readonly out: string;
   readonly err: string;
@@ -13,7 +13,7 @@ export interface Outcome {
 export async function runCommand(
   args: readonly string[],
   { print = () => {}, ...world }: Partial<World> = {},
-): Promise<Outcome> {
+): Promise<CommandRun> {
   let [out, err] = ['', ''];
   const code = await runCommandLine(args, {
     tell: (text) => {

@@ -7,6 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { toBase64 } from '../../../core/lib/bytes.ts';
+import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Record } from '../../../core/record/record.ts';
 import { toPem } from '../../../io/files/pem.ts';
 import { MemoryStore } from '../../../io/store/memory.ts';
@@ -22,7 +23,6 @@ import { subjectAltName } from '../../x509/extensions.ts';
 import { generateCaKey } from '../../x509/keys.ts';
 import { encodeName } from '../../x509/name.ts';
 
-const DAY_MS = 86_400_000;
 const key = generateCaKey('ec:P-256', (length) => new Uint8Array(length));
 
 /** A certificate of a private CA, some days old. */
