@@ -4,7 +4,7 @@
 
 import type { Leases } from '../cluster/leases.ts';
 import { isDevice } from '../contract/device.ts';
-import { identifierKey } from '../contract/identifier.ts';
+import { csrNamesMistake } from '../contract/identifier.ts';
 import {
   type IssueAnswer,
   type IssueRequest,
@@ -13,7 +13,6 @@ import {
 } from '../contract/issuance.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Policy } from '../contract/policy.ts';
-import type { CsrFacts } from '../contract/primitives.ts';
 import { termOf } from '../object/auto-renewal.ts';
 import {
   authorizationsOf,
@@ -227,7 +226,8 @@ function checkCsr(tx: Transaction, policy: Policy, order: Draft, csr: string): v
   const reading = tx.primitives.readCsr(derMember(csr, 'csr'), devices);
   if (!reading.ok) throw problem('badCSR', reading.reason);
   const { names, spkiHash, thumbprint, keyType } = reading.value;
-  requireSameNames(order, names);
+  const mistake = csrNamesMistake(orderMade(order).identifiers, names);
+  if (mistake !== undefined) throw problem('badCSR', mistake);
   requireKeyType(order, keyType);
   if (devices.length > 0) requireAttestedKey(tx, order, spkiHash);
   tx.need([compromiseOf(spkiHash), ...placesOfKey(tx, thumbprint)]);
@@ -248,16 +248,4 @@ function requireKeyType(order: Draft, keyType: string): void {
   if (terms?.keyTypes === undefined || terms.keyTypes.includes(keyType)) return;
   const wanted = terms.keyTypes.join(', ');
   throw problem('badCSR', `the key is ${keyType}; the profile "${profile}" wants one of ${wanted}`);
-}
-
-function requireSameNames(order: Draft, names: CsrFacts['names']): void {
-  const asked = new Set(names.map(identifierKey));
-  const ordered = orderMade(order).identifiers.map(identifierKey);
-  const missing = ordered.filter((name) => !asked.delete(name));
-  if (missing.length === 0 && asked.size === 0) return;
-  const parts = [
-    ...(missing.length > 0 ? [`it lacks ${missing.join(', ')}`] : []),
-    ...(asked.size > 0 ? [`it has ${[...asked].join(', ')} too many`] : []),
-  ];
-  throw problem('badCSR', `the names of the CSR are not the order's: ${parts.join('; ')}`);
 }

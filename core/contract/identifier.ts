@@ -84,6 +84,21 @@ export function identifierKey(identifier: Identifier): string {
   return `${identifier.type}:${identifier.value}`;
 }
 
+/** How the names of a CSR differ from those of its order (RFC 8555 §7.4); undefined when they do not. */
+export function csrNamesMistake(
+  ordered: readonly Identifier[],
+  names: readonly Identifier[],
+): string | undefined {
+  const asked = new Set(names.map(identifierKey));
+  const missing = [...new Set(ordered.map(identifierKey))].filter((name) => !asked.delete(name));
+  if (missing.length === 0 && asked.size === 0) return undefined;
+  const parts = [
+    ...(missing.length > 0 ? [`it lacks ${missing.join(', ')}`] : []),
+    ...(asked.size > 0 ? [`it has ${[...asked].join(', ')} too many`] : []),
+  ];
+  return `the names of the CSR are not the order's: ${parts.join('; ')}`;
+}
+
 /** Canonical order and no duplicates, so that two equal sets are equal lists. */
 export function sortIdentifiers(identifiers: Iterable<Identifier>): Identifier[] {
   const byKey = new Map<string, Identifier>();

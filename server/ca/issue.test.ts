@@ -84,7 +84,7 @@ test('a CSR with a key of this CA is refused', () => {
 
 test('a CSR with other names than the order is refused, and both differences are named', () => {
   const csr = toBase64Url(makeCsr({ key: clientKey, names: [dns('b.test'), dns('c.test')] }));
-  const pattern = /not those of the order: it lacks a\.test and it adds c\.test$/;
+  const pattern = /not the order's: it lacks dns:a\.test; it has dns:c\.test too many$/;
   refused(issueLeaf(ca, request({ csr })), 'badCSR', pattern);
 });
 
@@ -282,7 +282,11 @@ test('a request that names another device than the order is refused', () => {
   const identifiers = [{ type: 'permanent-identifier', value: 'C02XK1ABCD' }] as const;
   const other = [{ type: 'permanent-identifier', value: 'C02XK1ABCE' }] as const;
   const csr = toBase64Url(makeCsr({ key: clientKey, names: other }));
-  refused(issueLeaf(ca, request({ identifiers, csr })), 'badCSR', /it adds C02XK1ABCE/);
+  refused(
+    issueLeaf(ca, request({ identifiers, csr })),
+    'badCSR',
+    /it has permanent-identifier:C02XK1ABCE too many/,
+  );
 });
 
 test('the common name of a device says nothing, unless it is that of a host', () => {
@@ -295,8 +299,8 @@ test('the common name of a device says nothing, unless it is that of a host', ()
     const { der } = issued(ask(name));
     assert.is(new X509Certificate(Buffer.from(der, 'base64')).subject, 'CN=C02XK1ABCD');
   }
-  refused(ask('www.example.com'), 'badCSR', /it adds www.example.com/);
-  refused(ask('10.0.0.1'), 'badCSR', /it adds 10.0.0.1/);
+  refused(ask('www.example.com'), 'badCSR', /it has dns:www.example.com too many/);
+  refused(ask('10.0.0.1'), 'badCSR', /it has ip:10.0.0.1 too many/);
 });
 
 test('the common name of a device is its serial number, unless it looks like a host', () => {

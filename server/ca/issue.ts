@@ -3,7 +3,7 @@
 // policy; no clock, no randomness. Never here: who may ask, where certificates are kept.
 
 import { isDevice } from '../../core/contract/device.ts';
-import { identifierKey } from '../../core/contract/identifier.ts';
+import { csrNamesMistake } from '../../core/contract/identifier.ts';
 import type { IssueRequest, IssueResult } from '../../core/contract/issuance.ts';
 import { fromBase64Url, toHex } from '../../core/lib/bytes.ts';
 import { canonical } from '../../core/record/canonical.ts';
@@ -121,15 +121,7 @@ function csrMistake(
   { names, spkiHash }: Csr,
 ): string | undefined {
   if (ownKeys.has(spkiHash)) return 'the key of the CSR is the key of this CA; make a new key';
-  const wanted = new Set(identifiers.map(identifierKey));
-  const found = new Set(names.map(identifierKey));
-  const missing = identifiers.filter((name) => !found.has(identifierKey(name)));
-  const extra = names.filter((name) => !wanted.has(identifierKey(name)));
-  if (missing.length === 0 && extra.length === 0) return undefined;
-  const list = (label: string, values: readonly { value: string }[]): string[] =>
-    values.length === 0 ? [] : [`${label} ${values.map(({ value }) => value).join(', ')}`];
-  const parts = [...list('it lacks', missing), ...list('it adds', extra)];
-  return `the names of the CSR are not those of the order: ${parts.join(' and ')}`;
+  return csrNamesMistake(identifiers, names);
 }
 
 function uselessKey({ terms }: LeafPolicy, { publicKey, keyType }: Csr): string | undefined {
