@@ -1,6 +1,6 @@
 // Runs the compiled tests: `node test.js [PATTERN]`, a regular expression for their names below dist/.
 // They share several processes, since most of them wait for something most of the time.
-// Invariant: every file runs once, and what it says stays together. Never here: tests.
+// Invariant: every file runs once, and what it says stays together.
 
 import { spawn } from 'node:child_process';
 import { availableParallelism } from 'node:os';

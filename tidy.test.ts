@@ -1,5 +1,5 @@
 // The house rules, enforced: what may stand in which folder, how files look, which direction
-// imports go. Each rule names what it found and where. Never here: behaviour of the program.
+// imports go. Each rule names what it found and where.
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';

@@ -4,7 +4,6 @@
 // three times, the second time with a member that lies, the third on small and slow machines that come
 // and go; then come the scenarios, and every state of the small worlds. With fewer seeds more is left.
 // Invariant: the exit code is that of the first run that fails, or 1 when branches are left.
-// Never here: which worlds there are, and why a branch needs none.
 
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';

@@ -2,7 +2,7 @@
 // Checks how much of each folder's code the tests ran: `node .ci/coverage.mjs DIRECTORY`, where
 // DIRECTORY is what NODE_V8_COVERAGE was while they ran. Tests run once, not again for this.
 // Invariant: a file that no test ever loaded counts as not covered at all; only files without any
-// code (types alone) are left out. Never here: running tests.
+// code (types alone) are left out.
 
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';

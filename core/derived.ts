@@ -1,5 +1,5 @@
 // What a node derives from records as they are written or come: an index, lists that are outdated,
-// counts. Invariant: nothing here changes a record. Never here: what follows from it for the cluster.
+// counts. Invariant: nothing here changes a record.
 
 import type { Held } from './acme/held.ts';
 import { noteEntry } from './acme/logged-order.ts';

@@ -1,4 +1,4 @@
-// Sizes of a node, for metrics. Never here: metrics.
+// Sizes of a node, for metrics.
 
 export interface Gauges {
   readonly cached: number;

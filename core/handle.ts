@@ -1,6 +1,5 @@
 // The handler of each kind of input that works on records, and what a handler can come to.
 // Invariant: a handler sees the node only through its transaction and what is held beside records.
-// Never here: running, parking and committing, which are the node's.
 
 import { administerCa, createBinding } from './acme/administer.ts';
 import { administerCaFiles } from './acme/ca-files.ts';

@@ -1,5 +1,5 @@
 // What a node holds besides its records when it starts: nothing of the past, only what it was made
-// of. Invariant: everything here can be lost with the process. Never here: records, state machines.
+// of. Invariant: everything here can be lost with the process.
 
 import { KEY_KINDS } from './acme/chores.ts';
 import type { Held } from './acme/held.ts';

@@ -1,6 +1,5 @@
 // What the core gets of the host: its clocks, and unpredictable bytes.
 // Invariant: monotonic time never goes back, wall time may; no octet is handed out twice.
-// Never here: timers.
 
 import { randomFillSync } from 'node:crypto';
 import type { Now } from '../core/lib/time.ts';

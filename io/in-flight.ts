@@ -2,7 +2,7 @@
 // V8's Map replaces its table every few insertions, and the old one keeps its entries and points
 // at the next. Once a table has reached the old generation, every table since, and whatever was in
 // it, outlives the scavenger. So entries are boxes, emptied when a member leaves.
-// Invariant: what has left is reachable from here no more. Never here: what members are.
+// Invariant: what has left is reachable from here no more.
 
 export class InFlight<T> {
   readonly #boxes = new Map<number, { member: T | undefined }>();

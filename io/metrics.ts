@@ -1,7 +1,6 @@
 // Counters, gauges and histograms in the Prometheus text format (version 0.0.4).
 // Invariant: one table names every metric, its labels and the values they may have; a value beyond
 // its bound is counted as "other", so the number of series is bounded whatever clients send.
-// Never here: deciding what to measure, HTTP.
 
 import { OFFERED_TYPES } from '../core/contract/validation.ts';
 import { type ProcessSample, processSampler } from './process-sampler.ts';

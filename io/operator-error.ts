@@ -1,6 +1,6 @@
 // An error that was foreseen: its message tells an operator what is wrong and what to do, so the
 // stack, which is for those who mend the program, would only hide it.
-// Invariant: a message says all there is to know. Never here: where such errors are raised.
+// Invariant: a message says all there is to know.
 
 export class OperatorError extends Error {
   override readonly name: string = 'OperatorError';

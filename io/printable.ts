@@ -1,6 +1,6 @@
 // Text of others (operators' files and arguments, names, answers of servers) made fit to be shown.
 // Invariant: nothing that comes out steers a terminal, begins a line or reorders what stands beside
-// it. Never here: how long a text may be.
+// it.
 
 /** Control, format (which reorder text) and line separators, and halves of characters. */
 const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/gu;

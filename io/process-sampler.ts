@@ -1,5 +1,5 @@
 // What the process says of itself at a scrape: memory, CPU, and how late its event loop has been.
-// Invariant: each scrape hears of the time since the one before. Never here: how metrics are written.
+// Invariant: each scrape hears of the time since the one before.
 
 /** What the process itself says at a scrape. */
 export type ProcessSample = Readonly<

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // The program `akamu`: joins the command line to the process, to the server and to the simulator.
 // Invariant: a composition root; no logic. The server and the simulator are loaded when a command
-// wants them: they take most of the time of a start. Never here: anything else.
+// wants them: they take most of the time of a start.
 
 import { isJournalStream } from '../io/log.ts';
 import { programVersion, runCommandLine } from './cli/run.ts';

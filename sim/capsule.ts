@@ -1,7 +1,7 @@
 // Replays a capsule: the node that was recorded, made anew, gets the same inputs at the same clock
 // readings and must want the same effects.
 // Invariant: keyed functions answer what was recorded, in the order of the calls, so a replay needs
-// no key; all other functions are the production's own. Never here: files.
+// no key; all other functions are the production's own.
 
 import type { Effect } from '../core/contract/effect.ts';
 import type { Input } from '../core/contract/input.ts';

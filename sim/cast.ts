@@ -1,5 +1,5 @@
 // Who takes part in a run by default, and what a seed is planned with: the lists to add to.
-// Invariant: the order is part of the trace; append only. Never here: logic.
+// Invariant: the order is part of the trace; append only.
 
 import { clients } from './actor/client.ts';
 import { planClients } from './actor/client-plan.ts';

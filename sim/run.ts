@@ -1,8 +1,7 @@
 // A run: carries a plan out from its first event to its verdict. First the safety phase with all
 // that the plan decides; then everything heals, and within a bound all actors must have finished
 // and all checkers must find the world settled.
-// Invariant: the result is a function of the plan and of who looks on. Never here: reading plans,
-// printing results.
+// Invariant: the result is a function of the plan and of who looks on.
 
 import { assert } from '../core/lib/assert.ts';
 import type { CheckerFactory, Violation } from './check/checker.ts';

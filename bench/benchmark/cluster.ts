@@ -1,7 +1,7 @@
 // The cluster benchmark: what several nodes cost and give when clients choose one at random for
 // every request, without a balancer that would take its share of the machine.
 // Invariant: one node and several are measured in the same run, rounds interleaved, with the same
-// clients and configuration. Never here: how results look (cluster-report.ts).
+// clients and configuration.
 
 import { resolve } from 'node:path';
 import { startGroup } from '../database/node-group.ts';

@@ -1,4 +1,4 @@
-// How the results of the gossip benchmark look. Pure. Never here: measuring.
+// How the results of the gossip benchmark look. Pure.
 
 import type { GossipResult, RoundCost } from './gossip.ts';
 import { figure, percentile, table } from './report.ts';

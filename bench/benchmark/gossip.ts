@@ -1,7 +1,7 @@
 // The gossip benchmark: what a round between two nodes costs, by records held, nodes in the cluster
 // and changes to carry; and how soon a write is on every node.
 // Invariant: the writes themselves are outside of what is measured, and every round ends with both
-// replicas having seen the same. Never here: how results look (gossip-report.ts).
+// replicas having seen the same.
 
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,6 @@
 // How the results of the growth benchmark look, and how each figure was measured. Pure.
 // Invariant: start and end are windows of the same size, the start after the first reading, when
 // the server is warm.
-// Never here: measuring.
 
 import type { GrowthResult, Stretch } from './growth.ts';
 import { figure, mebibytes, table } from './report.ts';

@@ -2,7 +2,6 @@
 // time for the next one, than when it was young?
 // Invariant: one server process, never restarted; names are distinct; readings of memory are taken
 // at rest, readings of cost under the same load.
-// Never here: how results look (see growth-report.ts).
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AcmeClient } from '../load/acme-client.ts';

@@ -1,6 +1,5 @@
 // How the results of the issuance benchmark look, and how each figure was measured. Pure.
 // Invariant: every column has its line under the table, and failures cannot be overlooked.
-// Never here: measuring.
 
 import type { IssuanceResult } from './issuance.ts';
 import type { Measured } from './measure.ts';

@@ -1,7 +1,6 @@
 // The issuance benchmark: every load on every server, several rounds, one part after the other.
 // Invariant: rounds are interleaved and every second one runs backwards, so that a slow minute of
 // the machine hits all servers and no server always goes first.
-// Never here: how results look (see issuance-report.ts).
 
 import { planAkamu } from '../load/akamu.ts';
 import { CsrPool } from '../load/csr-pool.ts';

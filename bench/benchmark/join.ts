@@ -2,7 +2,6 @@
 // certificates. How long until it holds the same, and what it costs everybody.
 // Invariant: the new node is a process of its own, in its default configuration, and what counts as
 // in sync is what the nodes themselves say to operators.
-// Never here: how results look (join-report.ts).
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fillDatabase } from '../database/fill.ts';

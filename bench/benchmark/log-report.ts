@@ -1,4 +1,4 @@
-// How the results of the benchmark of the issuance log look. Pure. Never here: measuring.
+// How the results of the benchmark of the issuance log look. Pure.
 
 import type { LogReading, LogResult } from './log.ts';
 import { figure, mebibytes, table } from './report.ts';

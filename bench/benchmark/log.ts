@@ -2,7 +2,6 @@
 // new certificates; proofs and tiles are read beside it.
 // Invariant: the node and its database are those of production; only its clock leaps, so that
 // nobody waits for pauses. Certificates are well-formed as far as the log reads them.
-// Never here: how results look (log-report.ts).
 
 import { hash } from 'node:crypto';
 import { rmSync, statfsSync } from 'node:fs';

@@ -1,6 +1,5 @@
 // Entry point of the benchmark: reads the command line, runs, prints, sets the exit code.
 // Invariant: standard output carries the result only; progress goes to standard error.
-// Never here: anything that measures or computes.
 
 import { runCluster } from './cluster.ts';
 import { renderCluster, summarizeCluster } from './cluster-report.ts';

@@ -1,7 +1,6 @@
 // A server's part in a run: started when needed, restarted when it fails, stopped at the end.
 // Invariant: a part in which a server hung or broke is discarded as a whole and counted; nothing
 // from it enters a median.
-// Never here: what a part consists of.
 
 import type { Target, TargetPlan } from '../load/target.ts';
 import { SilentServer } from '../rig/connection.ts';

@@ -1,7 +1,6 @@
 // Does new-order get dearer the more pending orders an account has? Elsewhere it does.
 // Invariant: one account, 16 connections, orders that are never touched again; every batch is the
 // same work, so a later batch may cost more only because of what lies there already.
-// Never here: flows.
 
 import type { AcmeClient } from '../load/acme-client.ts';
 import type { CsrPool } from '../load/csr-pool.ts';

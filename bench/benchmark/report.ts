@@ -1,6 +1,5 @@
 // Statistics and tables, pure.
 // Invariant: percentiles are nearest-rank: a printed latency is one that was measured.
-// Never here: measuring, printing.
 
 /** The nearest-rank percentile (0 < p <= 100) of values in any order; NaN of none. */
 export function percentile(values: readonly number[], p: number): number {

@@ -4,7 +4,6 @@
 // Invariant: each round runs the same seeds; what is printed is the median round. An event is one
 // observation (sim/world/observation.ts): a step of a core, a commit, an effect that becomes
 // visible, a message sent or delivered, a call, a reply, a mark.
-// Never here: what a seed does (sim/).
 
 import { ACTORS, CHECKERS, defaultPlan } from '../../sim/cast.ts';
 import { type Options, quiet } from '../../sim/plan/options.ts';

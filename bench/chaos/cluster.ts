@@ -1,7 +1,6 @@
 // A cluster as its operators see it: server processes with a database each, links between them that
 // can be cut, and one address for clients behind a balancer that picks at random.
 // Invariant: nodes reach each other only through the links, clients only through the balancer.
-// Never here: what clients do, which faults happen.
 
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 // A database of its own for each node of a cluster under test: an SQLite file, or a new database on
 // a PostgreSQL or MariaDB server that the environment names.
-// Invariant: what is made here is dropped at the end. Never here: what is in them.
+// Invariant: what is made here is dropped at the end.
 
 import { createConnection } from 'mariadb';
 import { Client } from 'pg';

@@ -4,7 +4,6 @@
 // must show everything that any of them has acknowledged. With `--from` the nodes begin as an earlier
 // release, and are upgraded one after the other before the faults.
 // Invariant: a part that did not take place is counted as skipped, never as passed.
-// Never here: what clients do, what is examined, which faults there are.
 
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

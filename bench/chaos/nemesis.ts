@@ -1,7 +1,6 @@
 // Faults on a cluster of real processes: stops, kills, standstills, cut links, a clock that is wrong, an old
 // backup. One at a time, each undone before it returns, so that whoever calls can examine between.
 // Invariant: which fault comes when follows from the seed; what the machine makes of it is its own.
-// Never here: judging.
 
 import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

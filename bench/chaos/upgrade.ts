@@ -1,7 +1,6 @@
 // A cluster of an earlier release becomes one of this build: node by node, while clients work.
 // Invariant: the balancer leaves a node out before it is stopped, as an operator does; so all that
 // clients may notice is a nonce that left with its node.
-// Never here: what clients do, judging what nodes show.
 
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';

@@ -2,7 +2,6 @@
 // killed under it, and notes in the ledger what it was told.
 // Invariant: what it is about to ask for is noted before it asks, what it was told after; so an
 // answer that never came leaves both outcomes open, and an answer that came leaves one.
-// Never here: killing, judging what a restarted server shows.
 
 import { X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';

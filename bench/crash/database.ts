@@ -1,5 +1,4 @@
 // The database of a crash test: a file, or one on a server whose connections can be ended.
-// Never here: when that is done, what is examined.
 
 import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
 import { MARIADB, POSTGRES } from '../../io/store/testing/test-database.ts';

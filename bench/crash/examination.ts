@@ -1,6 +1,6 @@
 // Examines a server that was just started again: does it still show what was acknowledged?
 // Invariant: it asks as the clients would, over HTTP, and compares with the ledger; it changes
-// nothing on the server. Never here: killing, the load.
+// nothing on the server.
 
 import { Session, type SignedRequest, type Traffic } from '../rig/session.ts';
 import type { SigningKey } from '../rig/signing-key.ts';

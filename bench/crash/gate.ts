@@ -1,6 +1,5 @@
 // Where the clients of a crash test stop while the server is examined.
 // Invariant: once `close` has settled, no request is under way until `open`.
-// Never here: what clients do.
 
 import type { SignedRequest, Traffic, Trouble } from '../rig/session.ts';
 

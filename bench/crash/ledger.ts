@@ -2,7 +2,6 @@
 // acknowledged. What is shown later is compared with it: nothing acknowledged may be lost, change
 // what cannot change, or go back (RFC 8555 §7.1.6).
 // Invariant: a resource is only ever moved forward here; what contradicts it becomes a violation.
-// Never here: requests.
 
 import type { SigningKey } from '../rig/signing-key.ts';
 import { isSameCertificate } from './same-certificate.ts';

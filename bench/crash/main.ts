@@ -4,7 +4,6 @@
 // Invariant: one kill counts as passed only if the examination after it found nothing at all.
 // Not shown by this: losing power. The kernel keeps what a killed process has written; that commits
 // are synced is shown by the tests of the database adapters.
-// Never here: what clients do, what is examined.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

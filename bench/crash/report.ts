@@ -1,6 +1,5 @@
 // What a crash test prints: the seed first, a line now and then, the counts at the end.
 // Invariant: every violation is printed, up to a bound, with the kill after which it was found.
-// Never here: deciding what is a violation.
 
 import type { Counts } from '../rig/verdict.ts';
 import type { Ledger } from './ledger.ts';

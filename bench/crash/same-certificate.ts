@@ -2,7 +2,6 @@
 // amount to without knowing of each other; then one of the two signatures is kept, and a client may
 // see the other one first.
 // Invariant: all that is signed is the same to the last octet, and the chain behind it too.
-// Never here: whether that was right.
 
 import { parseCertificate } from '../../server/x509/certificate.ts';
 

@@ -1,7 +1,7 @@
 // A certificate or a request for one (DER) as a form with blanks: where the public key, the key
 // identifier, the serial number, the names, the times and the signature stand, others can be put.
 // Invariant: what is filled in is as long as what stood there. The result is well-formed DER; its
-// signature is noise. Never here: other key types than EC P-256.
+// signature is noise.
 
 export interface Blanks {
   readonly name: string;

@@ -1,7 +1,7 @@
 // A replica on an SQLite file with the real channel, and an exchange between two of them as nodes do
 // it: the ask with what the peer seems to lack, the answer, and further asks while there is more.
 // Invariant: everything that a message goes through on its way between two databases is gone
-// through, but for HTTP and the node's own bookkeeping. Never here: when to measure.
+// through, but for HTTP and the node's own bookkeeping.
 
 import { hash, randomBytes } from 'node:crypto';
 import type { Json } from '../../core/lib/json.ts';

@@ -1,5 +1,5 @@
 // A database file that holds what one real issuance leaves, and copies of that.
-// Invariant: the models are made by the product, through its front door. Never here: figures.
+// Invariant: the models are made by the product, through its front door.
 
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 // A whole cluster under test: as many nodes as wanted, each with all the others as its peers, ready
-// and in agreement. Invariant: all answer for the address of the first. Never here: loads.
+// and in agreement. Invariant: all answer for the address of the first.
 
 import { ClusterNode, type NodeOptions } from '../load/cluster-node.ts';
 import { untilEqual } from '../load/cluster-status.ts';

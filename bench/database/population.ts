@@ -4,7 +4,6 @@
 // they compress as real ones do.
 // Invariant: the same seed makes the same records, and they are what `write` of the core makes of
 // them: with dots of their own and a digest that counts them.
-// Never here: databases.
 
 import { createCipheriv } from 'node:crypto';
 import { fromBase64, fromBase64Url, toBase64, toBase64Url, toHex } from '../../core/lib/bytes.ts';

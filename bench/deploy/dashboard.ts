@@ -1,6 +1,5 @@
 // The dashboard for Grafana in deploy/dashboard.json: a panel for every metric there is.
 // Invariant: panels follow from the table of metrics, so that no metric is without one.
-// Never here: alerts.
 
 import { METRICS } from '../../io/metrics.ts';
 

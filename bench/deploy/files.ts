@@ -1,4 +1,4 @@
-// Which files of deploy/ are written by this program. Never here: their content.
+// Which files of deploy/ are written by this program.
 
 import { alertsYaml } from './alerts.ts';
 import { dashboardJson } from './dashboard.ts';

@@ -1,5 +1,5 @@
 // `npm run deploy`: writes the files of deploy/ that follow from tables of the program.
-// Invariant: a test compares them with what is here. Never here: their content.
+// Invariant: a test compares them with what is here.
 
 import { writeFileSync } from 'node:fs';
 import { DEPLOYED } from './files.ts';

@@ -1,6 +1,6 @@
 // Certificates for IP addresses (RFC 8738), which certbot and lego of today's distributions cannot
 // order: with a small client of our own, over http-01 and tls-alpn-01, IPv4 and IPv6.
-// Invariant: every certificate is judged by OpenSSL. Never here: names.
+// Invariant: every certificate is judged by OpenSSL.
 
 import { writeFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';

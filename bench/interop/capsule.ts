@@ -1,5 +1,4 @@
 // Replays what a server recorded, as a contributor does: with the simulator's command line.
-// Never here: what is recorded.
 
 import { fileURLToPath } from 'node:url';
 import { fail, succeed } from './program.ts';

@@ -1,6 +1,6 @@
 // What certbot must be able to do with the server: obtain, renew, revoke both ways, manage its
 // account, wildcards, and get an error it can show when something is wrong.
-// Invariant: every certificate is judged by OpenSSL. Never here: how certbot is run.
+// Invariant: every certificate is judged by OpenSSL.
 
 import { Certbot } from './certbot.ts';
 import { leafOf, revocationReason, verifyChain, verifyRevocation } from './openssl.ts';

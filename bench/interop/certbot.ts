@@ -1,6 +1,5 @@
 // certbot as an operator uses it: one set of its directories, one server.
 // Invariant: it trusts only the certificate it is told to and touches only its own directories.
-// Never here: expectations.
 
 import { join } from 'node:path';
 import type { AkamuProcess } from '../rig/akamu-process.ts';

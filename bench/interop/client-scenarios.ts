@@ -1,7 +1,6 @@
 // What the clients of others must be able to do: obtain a certificate from one server, and from three
 // nodes behind a balancer that sends each request to any of them.
 // Invariant: every certificate is judged by OpenSSL, and each client that fails is named.
-// Never here: how clients are run.
 
 import { mkdirSync } from 'node:fs';
 import type { AkamuProcess } from '../rig/akamu-process.ts';

@@ -1,6 +1,6 @@
 // What certbot and lego see of three nodes behind a balancer that picks one at random for every
 // request: nothing. Each node has a database of another kind where the environment names servers.
-// Invariant: what each node recorded replays in the simulator. Never here: how clients are run, faults.
+// Invariant: what each node recorded replays in the simulator.
 
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,6 @@
 // Where clients hand in the TXT records of dns-01 (RFC 8555 §8.4): an HTTP endpoint in front of the
 // DNS server the validators ask, in the form lego's `httpreq` provider speaks and a certbot hook
 // can speak with curl. Invariant: one name may have many values; taking one back leaves the others.
-// Never here: what a right value is.
 
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -1,6 +1,6 @@
 // What lego must be able to do with the server: every challenge type, wildcards, IP addresses,
 // every key type it knows, renewal and revocation.
-// Invariant: every certificate is judged by OpenSSL. Never here: how lego is run.
+// Invariant: every certificate is judged by OpenSSL.
 
 import { Lego } from './lego.ts';
 import { leafOf, revocationReason, verifyChain, verifyRevocation } from './openssl.ts';

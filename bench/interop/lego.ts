@@ -1,6 +1,5 @@
 // lego as an operator uses it: one directory, one server.
 // Invariant: it trusts only the certificate it is told to and touches only its own directory.
-// Never here: expectations.
 
 import { join } from 'node:path';
 import type { AkamuProcess } from '../rig/akamu-process.ts';

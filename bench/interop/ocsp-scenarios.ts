@@ -1,5 +1,5 @@
 // What OpenSSL and Java hear of certificates when they ask by OCSP (RFC 6960), at the address in them.
-// Invariant: every judgement is that of the program. Never here: how certificates are ordered.
+// Invariant: every judgement is that of the program.
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { freeStablePorts } from '../rig/ports.ts';

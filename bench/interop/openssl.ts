@@ -1,7 +1,6 @@
 // What OpenSSL thinks of what the server issued: chains (RFC 5280 §6), names, and revocation lists.
 // Invariant: every judgement is a run of the openssl program, not ours; only plain facts of a
 // certificate (names, serial, key) are read with Node, which is OpenSSL too.
-// Never here: how certificates are obtained.
 
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';

@@ -1,5 +1,5 @@
 // The command line of `npm run interop`.
-// Invariant: a wrong option ends the program. Never here: what they do.
+// Invariant: a wrong option ends the program.
 
 import { parseArgs } from 'node:util';
 import { integerOption, readCommandLine } from '../rig/command-line.ts';

@@ -1,7 +1,6 @@
 // Clients that never write to the DNS: whoever manages the domain publishes one record for their
 // account (dns-persist-01), and they obtain what they want by it.
-// Invariant: what is published is what the client says, letter for letter. Never here: what a right
-// record is.
+// Invariant: what is published is what the client says, letter for letter.
 
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 // Runs client programs (certbot, lego, openssl, curl) to their end and keeps what they print.
 // Invariant: a program gets only the environment given here, no input, and at most three minutes; a
-// proxy or a trust store of the host never decides a test. Never here: what programs are told.
+// proxy or a trust store of the host never decides a test.
 
 import { spawn } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';

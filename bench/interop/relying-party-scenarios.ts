@@ -1,6 +1,6 @@
 // What programs make of our certificates that check the whole chain, and fetch by themselves what they
 // need for it: OpenSSL, Java, nginx and curl. And what a CA with limits of its own issues.
-// Invariant: every judgement is that of the program. Never here: how certificates are ordered.
+// Invariant: every judgement is that of the program.
 
 import { spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';

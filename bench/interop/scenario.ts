@@ -1,7 +1,6 @@
 // A scenario: a sentence that says what holds, the programs it takes, and how it is tried out.
 // Invariant: a scenario whose programs are missing is skipped and counted, never passed; a nonce that
 // was refused is a failure, even where a client tried again by itself.
-// Never here: scenarios themselves.
 
 import type { DnsDesk } from './dns-desk.ts';
 import type { Options } from './options.ts';

@@ -1,5 +1,5 @@
 // Clients that are commands: they write the answers to challenges into a directory, and end.
-// Invariant: each trusts the certificate of its visit and nothing else. Never here: expectations.
+// Invariant: each trusts the certificate of its visit and nothing else.
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

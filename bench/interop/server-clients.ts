@@ -1,5 +1,5 @@
 // Web servers that get their own certificates: they run until one is there, answer the challenges
-// themselves, and are told to end. Invariant: none outlives its visit. Never here: expectations.
+// themselves, and are told to end. Invariant: none outlives its visit.
 
 import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,7 +1,6 @@
 // What one scenario plays on: a directory and a server of its own (or nodes behind a balancer), ports
 // its clients answer challenges on, and the DNS all scenarios share.
 // Invariant: two scenarios share nothing but DNS, where each has a domain of its own.
-// Never here: clients, expectations.
 
 import { randomInt } from 'node:crypto';
 import { mkdirSync } from 'node:fs';

@@ -2,7 +2,6 @@
 // have to agree to the last octet. Whatever does not is refused, with the section that it breaks.
 // Invariant: a second opinion on the product, written from the texts alone (c2sp.org signed-note,
 // tlog-checkpoint, tlog-cosignature, tlog-tiles), so it must never import from core/, io/ or server/.
-// Never here: certificates.
 
 import { createHash } from 'node:crypto';
 import { get } from 'node:https';

@@ -1,6 +1,6 @@
 // A TPM 2.0 as swtpm emulates it, spoken to in its own commands (TPM 2.0 Library, Part 3): keys, what it
 // certifies of them, and signatures.
-// Invariant: keys are made in the TPM and never leave it. Never here: what an attestation looks like.
+// Invariant: keys are made in the TPM and never leave it.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,5 +1,5 @@
 // One visit of a client: for which name it wants a certificate, where it finds the CA, and what it
-// may use. Invariant: a client touches only its home and the ports of its visit. Never here: clients.
+// may use. Invariant: a client touches only its home and the ports of its visit.
 
 import { createReadStream, mkdirSync } from 'node:fs';
 import { createServer } from 'node:http';

@@ -1,7 +1,6 @@
 // Takes an X.509 certificate apart and keeps the octets of its fields, for a reader that builds
 // something else from them. Invariant: DER, whose lengths and numbers are as short as they can be.
 // It is part of the second opinion on the log: it must never import from core/, io/ or server/.
-// Never here: whose certificate is good.
 
 import { X509Certificate } from 'node:crypto';
 import { demand } from './tiled-log.ts';

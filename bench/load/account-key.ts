@@ -1,6 +1,5 @@
 // An ES256 account key and the JWS it signs (RFC 7515 flattened form, RFC 8555 §6.2).
 // Invariant: the signature is raw r‖s (RFC 7518 §3.4), which node:crypto calls ieee-p1363.
-// Never here: nonces and URLs of its own; the client brings them.
 
 import { createHash, type KeyObject, sign } from 'node:crypto';
 import { newKeyPair } from '../../io/crypto/key-pair.ts';

@@ -1,7 +1,7 @@
 // Nodes of a cluster under test, configured as an operator would: a database each, the CA's files of
 // the first one, and, where somebody wants to know how much nodes say to each other, links that count
 // it. A link is a part of the load's process, so without need it would only cost time.
-// Invariant: nobody calls a node past its link. Never here: loads, figures.
+// Invariant: nobody calls a node past its link.
 
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';

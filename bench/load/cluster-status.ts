@@ -1,5 +1,5 @@
 // What nodes say to operators about their cluster, and when they agree.
-// Invariant: read through the front door only. Never here: figures.
+// Invariant: read through the front door only.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { getText } from '../rig/server-process.ts';

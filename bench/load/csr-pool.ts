@@ -2,7 +2,6 @@
 // already in the base64url form that goes into a JWS payload (RFC 7515 §2).
 // Invariant: no name is handed out twice, so no server can answer from an authorization it still
 // has.
-// Never here: anything that talks to a server.
 
 import { makeCsr } from '../rig/csr.ts';
 

@@ -1,6 +1,5 @@
 // A server under test as the rest of the benchmark sees it.
 // Invariant: nothing here tells one server from another but its name and what it can report.
-// Never here: how it is configured or started.
 
 import type { ServerProcess } from '../rig/server-process.ts';
 

@@ -1,5 +1,5 @@
 // The command lines of test programs: how they are read, and what is said of a wrong one.
-// Invariant: nothing is guessed. Never here: which options there are.
+// Invariant: nothing is guessed.
 
 /** What `read` finds on the command line; with `--help`, or a wrong option, the usage, and the end. */
 export function readCommandLine<T>(usage: string, read: (args: readonly string[]) => T): T {

@@ -2,7 +2,6 @@
 // undici cost the load client more of the cores it shares with the server it measures.
 // Invariant: an answer belongs to the one request in flight; whatever breaks that breaks the
 // connection, and the next request opens a new one.
-// Never here: ACME, retries.
 
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';

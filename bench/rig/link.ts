@@ -1,7 +1,7 @@
 // A TCP link from one node to another that can be cut, one way or both: every ordered pair of nodes
 // has one, so that a partition is a set of cut links.
 // Invariant: a cut link swallows what is sent and answers nothing, as a network does, and connections
-// that were open stay open and silent. Never here: which links are cut.
+// that were open stay open and silent.
 
 import { connect, createServer, type Server, type Socket } from 'node:net';
 

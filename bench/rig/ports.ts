@@ -1,7 +1,6 @@
 // Ports for servers of a test that are stopped and started again on the same address.
 // Invariant: below the range the kernel takes ports for outgoing connections from, so that nobody
 // gets a port while its server is down, and no client can connect to itself there.
-// Never here: servers that can listen on port 0.
 
 import { createServer, type Server } from 'node:net';
 

@@ -1,6 +1,5 @@
 // What the kernel knows about a process: CPU time and memory, from /proc (proc(5)). Linux only.
 // Invariant: figures cover all threads of the process, also those that have ended.
-// Never here: a profile of where the time went.
 
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -1,6 +1,5 @@
 // A P-256 key as ACME clients have them: for accounts (JWS, RFC 7515) and for certificates (CSR).
 // Invariant: JWS signatures are raw r‖s (RFC 7518 §3.4), those in a CSR are DER.
-// Never here: requests, nonces of its own.
 
 import { createHash, type KeyObject, sign } from 'node:crypto';
 import type { Identifier } from '../../core/contract/identifier.ts';

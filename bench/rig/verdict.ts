@@ -1,6 +1,5 @@
 // How a test program ends: one line with the counts, and an exit code that follows from them.
 // Invariant: nothing passed is a failure too, so that a program that ran nothing cannot pass.
-// Never here: what was tested.
 
 export interface Counts {
   readonly passed: number;

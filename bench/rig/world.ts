@@ -1,7 +1,6 @@
 // The small world a run takes place in: a temporary directory, a name server, a web server for
 // challenges, one TLS identity for all servers under test.
 // Invariant: everything here lives in the load client's process and is accounted to the client.
-// Never here: the servers under test.
 
 import { mkdirSync, mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';

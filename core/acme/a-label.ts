@@ -1,7 +1,6 @@
 // Internationalized labels as they stand in certificates (RFC 5890 §2.3.2.1): `xn--` and Punycode
 // (RFC 3492) of something that needs it. Clients that show names decode them, and some refuse what
 // does not. Invariant: no label passes that two programs could read as different names.
-// Never here: which characters a registry allows.
 
 /** RFC 3492 §5. */
 const [BASE, T_MIN, T_MAX, SKEW, DAMP, INITIAL_BIAS, INITIAL_N] = [36, 1, 26, 38, 700, 72, 128];

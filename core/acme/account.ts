@@ -2,7 +2,6 @@
 // derives from the key it was made with, so two nodes that register one key make one account.
 // Invariant: one key belongs to at most one account, also after a key change, of which a node may
 // not have heard: so it asks the members before it binds a key. Who is cut off binds it even so.
-// Never here: JWS.
 
 import { LIMITS } from '../contract/limits.ts';
 import type { Policy } from '../contract/policy.ts';

@@ -4,7 +4,6 @@
 // the record, so that every node can tell a client when the next attempt is, and a node that takes over
 // or starts again goes on where the last one was.
 // Invariant: the pauses of one challenge never add up to `validationRetryMs`.
-// Never here: what an attempt does, which failures are final.
 
 import type { Last } from '../record/lattice.ts';
 import type { Draft } from '../step/transaction.ts';

@@ -1,6 +1,6 @@
 // Authorizations (RFC 8555 §7.1.4, §7.5): creation, pre-authorization (§7.4.1), reuse,
 // deactivation (§7.5.2), and how one looks to its account.
-// Invariant: an authorization's identifier carries no `*.`; `wildcard` says it. Never here: probes.
+// Invariant: an authorization's identifier carries no `*.`; `wildcard` says it.
 
 import { isDevice } from '../contract/device.ts';
 import {

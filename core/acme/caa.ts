@@ -2,7 +2,6 @@
 // has asked already, and that counts for a while and for the CA it was asked for: between it and an
 // order that uses the authorization again, weeks can pass and another CA can have become the default.
 // Invariant: no name is certified by a CA that its records did not allow within LIMITS.caaFreshMs.
-// Never here: DNS, what records say.
 
 import { identifierKey, isWildcard } from '../contract/identifier.ts';
 import { LIMITS } from '../contract/limits.ts';

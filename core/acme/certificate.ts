@@ -1,5 +1,5 @@
 // Certificates: download (RFC 8555 §7.4.2) and revocation (§7.6, RFC 5280 §5.3.1).
-// Invariant: revoking is a rung of a ladder; nothing takes it back. Never here: DER.
+// Invariant: revoking is a rung of a ladder; nothing takes it back.
 
 import { issuingCa, type Policy } from '../contract/policy.ts';
 import { toBase64 } from '../lib/bytes.ts';

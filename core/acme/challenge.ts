@@ -1,6 +1,6 @@
 // Challenges (RFC 8555 §7.5.1, §8): a client says it is ready, a validator probes, the result
 // decides the authorization. Invariant: only a POST with an object starts a validation; looking
-// (POST-as-GET) never does. Never here: the probes themselves.
+// (POST-as-GET) never does.
 
 import type { Input } from '../contract/input.ts';
 import { issuingCa, type Policy } from '../contract/policy.ts';

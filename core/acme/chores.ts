@@ -1,7 +1,7 @@
 // Chores a node gives itself, a page at a time: after a start it takes up again what was under way
 // (probes, issuance) and learns which authorizations can be reused; now and then it removes what
 // expired. And the work of a node that is silent, which this one takes over.
-// Invariant: all of it can be done twice without harm. Never here: scheduling.
+// Invariant: all of it can be done twice without harm.
 
 import { ownerOf } from '../cluster/leases.ts';
 import type { Chore, CLUSTER_CHORES, LOG_CHORES } from '../contract/input.ts';

@@ -2,7 +2,7 @@
 // an operator.
 // Such a key is certified never again, and opens no account (CA/Browser Forum BR 6.1.1.3). Clients
 // that keep their key when they renew would otherwise be back with it the next day.
-// Invariant: a key that is here stays here. Never here: who may revoke.
+// Invariant: a key that is here stays here.
 
 import type { Json } from '../lib/json.ts';
 import { certificateMade, registerMember } from '../object/records.ts';

@@ -9,7 +9,6 @@
 // the next list, at whichever node, has a greater number than both and all entries of both.
 //
 // Invariant: the number of a list is durable before the list is seen, and only grows.
-// Never here: DER, the entries.
 
 import { LIMITS } from '../contract/limits.ts';
 import type { CaPolicy } from '../contract/policy.ts';

@@ -1,5 +1,5 @@
 // What clients ask for first: the directory and its meta (RFC 8555 §7.1.1), and new-nonce (§7.2).
-// Invariant: nothing here touches a record. Never here: signed resources.
+// Invariant: nothing here touches a record.
 
 import { issuingCa } from '../contract/policy.ts';
 import { answer, type Outcome } from '../web/answer.ts';

@@ -10,7 +10,7 @@
 // earlier. Nothing of it is lost, but it can do no more: its owner needs a new account key, and a
 // new external account key. So a key that was used may be revoked, but never deleted.
 //
-// Invariant: no secret leaves this file unsealed but as the key of a MAC. Never here: JWS.
+// Invariant: no secret leaves this file unsealed but as the key of a MAC.
 
 import type { Chore } from '../contract/input.ts';
 import { LIMITS } from '../contract/limits.ts';

@@ -1,6 +1,6 @@
 // Finalizing an order (RFC 8555 §7.4): the CSR is checked and decided on once, the CA signs, the
 // certificate is stored. Invariant: an order that has a CSR never takes another one, and asking
-// again with the same one gets the same answer. Never here: signing.
+// again with the same one gets the same answer.
 
 import type { Leases } from '../cluster/leases.ts';
 import { isDevice } from '../contract/device.ts';

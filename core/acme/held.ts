@@ -1,5 +1,4 @@
-// What the node holds besides records, for handlers of all kinds. Never here: code, and how it is
-// made (core/held-at-start.ts).
+// What the node holds besides records, for handlers of all kinds.
 
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Leases } from '../cluster/leases.ts';

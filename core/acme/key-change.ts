@@ -1,5 +1,5 @@
 // Account key rollover (RFC 8555 §7.3.5). Invariant: the new key has signed, and belongs to no
-// account; the old one never opens another account. Never here: JWS form.
+// account; the old one never opens another account.
 
 import { accountKey } from '../object/records.ts';
 import { first, last } from '../record/lattice.ts';

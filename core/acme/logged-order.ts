@@ -2,7 +2,6 @@
 // to be in the log, the order's record takes that to whoever writes the log, and once the log is signed,
 // the CA makes the certificate of the proof.
 // Invariant: an order gets one entry, however often and by whomever its certificate is asked for.
-// Never here: writing the log, what entries and certificates say.
 
 import type { LogProof } from '../contract/issuance.ts';
 import { LIMITS } from '../contract/limits.ts';

@@ -1,6 +1,6 @@
 // The period of a certificate (RFC 8555 §7.4): exactly what was asked for, or an error. It is settled
 // when the order is made, so that every node that issues for it makes the same certificate.
-// Invariant: no certificate begins before its CA or ends after it. Never here: DER.
+// Invariant: no certificate begins before its CA or ends after it.
 
 import type { CaPolicy } from '../contract/policy.ts';
 import type { JsonObject } from '../lib/json.ts';

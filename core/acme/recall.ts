@@ -3,7 +3,7 @@
 // A recall is written into each of its certificates: so all nodes say the same, and a certificate
 // that is issued later is never part of it. That a recall was ended stands in one record first: so nothing
 // of it is revoked any more while many certificates are yet to be written.
-// Invariant: nothing is revoked here. Never here: which certificates, and when it is time to revoke.
+// Invariant: nothing is revoked here.
 
 import type { WebResponse } from '../contract/effect.ts';
 import type { RecallCommand } from '../contract/input.ts';

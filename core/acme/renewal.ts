@@ -1,6 +1,6 @@
 // ACME renewal information (RFC 9773): when a certificate is best renewed, and which certificate
 // an order replaces. Invariant: a certificate is replaced by one order at most, the first that was
-// finalized. Never here: issuance.
+// finalized.
 
 import { type Identifier, identifierKey } from '../contract/identifier.ts';
 import { caById, type Policy } from '../contract/policy.ts';

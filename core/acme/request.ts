@@ -1,6 +1,6 @@
 // From an HTTP request to an authenticated one (RFC 8555 §6): media type, JWS, url, nonce, account
 // or key, signature, in that order. A nonce is spent here only by a request whose signature holds.
-// Invariant: a handler never sees a payload that nobody signed. Never here: what a resource does.
+// Invariant: a handler never sees a payload that nobody signed.
 
 import { redeem } from '../cluster/redeem.ts';
 import type { WebRequest } from '../contract/input.ts';

@@ -1,6 +1,5 @@
 // The revocation lists this process holds, by CA: which was ordered last, which is signed, and
 // whether something was revoked since. Invariant: a list is replaced only by one ordered later.
-// Never here: records, requests, DER.
 
 interface Ordered {
   readonly number: number;

@@ -1,7 +1,6 @@
 // The one table of everything a client can ask, and the dispatch over it: path, methods, who
 // signs, what the payload may be, which handler. Invariant: a handler runs only after its row's
 // conditions hold, and every POST is answered with a fresh nonce, refusals too (RFC 8555 §6.5).
-// Never here: what a resource does.
 
 import { type ClientRequest, relay } from '../cluster/relay.ts';
 import { CA_PATHS } from '../contract/ca-paths.ts';

@@ -1,8 +1,7 @@
 // What a node in a cluster holds besides records: who belongs to it, when to ask whom, who works on
 // what, which members take requests and how many have gone there; and what is due of all that at a
 // moment.
-// Invariant: everything here is lost with the process, and found again. Never here: records, what
-// is asked and answered.
+// Invariant: everything here is lost with the process, and found again.
 
 import type { Effect, EffectOf } from '../contract/effect.ts';
 import type { Chore, Input } from '../contract/input.ts';

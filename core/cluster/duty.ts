@@ -1,7 +1,6 @@
 // Who does what is done once for the whole cluster, such as telling people of something: one node at a
 // time, by a lease that is watched like the one on an order (leases.ts), and taken over by who asks next.
 // Invariant: it saves doing things twice and excludes nobody: on two sides of a partition both do them.
-// Never here: what there is to do.
 
 import type { WebResponse } from '../contract/effect.ts';
 import type { RecordKey } from '../record/record.ts';

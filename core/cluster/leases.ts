@@ -9,7 +9,7 @@
 // An owner that stops in order gives its lease back: then others take it over without waiting.
 //
 // Invariant: a lease saves work and excludes nobody: on two sides of a partition both take over,
-// and records have to merge all the same. Never here: what the work is.
+// and records have to merge all the same.
 //
 // To measure it from outside: each version of a lease appears once in a persist of its owner. Its
 // window ends `ttlMs` later on that owner's monotonic clock. A taking over is a persist whose

@@ -1,6 +1,6 @@
 // Of what operators have been told, by mail or otherwise: kept for the whole cluster, so that whoever is
 // on duty next does not tell it again.
-// Invariant: moments only grow. Never here: what is worth telling, sending.
+// Invariant: moments only grow.
 
 import type { WebResponse } from '../contract/effect.ts';
 import type { NoticeCommand } from '../contract/input.ts';

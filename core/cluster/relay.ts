@@ -14,7 +14,6 @@
 // If the node that a request came to has made the object itself, the nonce's node hands it back.
 // Invariant: a request is handed on twice at most, to the maker only after its nonce was spent, and
 // never to a node that was silent and has not been heard again.
-// Never here: how it travels, what it means.
 
 import { issuerOf } from '../contract/descriptor.ts';
 import type { Relayed } from '../contract/effect.ts';

@@ -4,7 +4,7 @@
 // understood. Invariant: no key is given up while a member that is there may know no later one. A
 // member that was away longer is not understood at first: then the two introduce themselves anew
 // (`doubt` in core/gossip/membership.ts), or the node that has started is told who calls
-// (`callPeer` in core/gossip/exchange.ts), which takes no key. Never here: keys.
+// (`callPeer` in core/gossip/exchange.ts), which takes no key.
 
 import type { NodeDescriptor } from '../contract/descriptor.ts';
 import type { WebResponse } from '../contract/effect.ts';

@@ -1,6 +1,6 @@
 // What is asked about an attestation, with which a device vouches for itself and a key
 // (draft-ietf-acme-device-attest-09 §5), and what comes of it. Invariant: the answer is a function of
-// the question, clock and trust anchors included. Never here: how an attestation is checked.
+// the question, clock and trust anchors included.
 
 import type { DeviceName } from './device.ts';
 

@@ -1,6 +1,6 @@
 // Where the CA's certificates and revocation lists are found, below the public URL and on the
 // plain-HTTP listener (`ca_listen_addr`) alike. Certificates carry these addresses for years (RFC
-// 5280 §4.2.1.13, §4.2.2.1). Invariant: a path that was released stays. Never here: what it answers.
+// 5280 §4.2.1.13, §4.2.2.1). Invariant: a path that was released stays.
 
 /** Without a leading slash; `*` stands for the id of a CA, and without one it is the default CA. */
 export const CA_PATHS = {

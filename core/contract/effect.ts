@@ -2,7 +2,6 @@
 // log for the whole node; what becomes visible outside (respond, later send) waits until every
 // persist before it is durable, but for what only asks (`goesAhead`). A load reads at its place in
 // the log: after every persist before it, before every one behind it.
-// Never here: how they are done.
 
 import type { Json } from '../lib/json.ts';
 import type { Selection } from '../record/columns.ts';

@@ -1,6 +1,6 @@
 // Everything that can happen to a node, as plain data: what comes through the one door of the
 // core. Invariant: the same inputs in the same order at the same `now` give the same effects, so
-// a recording of inputs is a recording of the node. Never here: how they came about.
+// a recording of inputs is a recording of the node.
 
 import type { Json } from '../lib/json.ts';
 import type { Record, RecordKey } from '../record/record.ts';

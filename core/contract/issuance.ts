@@ -1,7 +1,6 @@
 // What the core asks of the CA and what it gets back. Invariant: the to-be-signed certificate is a
 // function of this request and the CA alone, so two nodes that issue for one order make the same
 // one (serial from a PRF under a CA-derived secret over order and CSR, validity from the order).
-// Never here: keys, DER.
 
 import type { Identifier } from './identifier.ts';
 

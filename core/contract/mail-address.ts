@@ -1,6 +1,6 @@
 // Mail addresses as names of certificates (RFC 8823 §3, RFC 5321 §4.1.2): a mailbox at a domain.
 // Invariant: the domain is in lower case, the mailbox as it was ordered, since only its own server knows
-// whether case matters there. Never here: how somebody shows that mail for it reaches him.
+// whether case matters there.
 
 import type { IdentifierReading } from './identifier.ts';
 

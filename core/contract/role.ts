@@ -1,5 +1,5 @@
 // What operators may do, as a ladder: each role may do all that those before it may.
-// Invariant: names are stored in records and never change. Never here: who has which role.
+// Invariant: names are stored in records and never change.
 
 export const ROLES = ['auditor', 'ca_ra', 'ca_operations', 'administrator'] as const;
 export type Role = (typeof ROLES)[number];

@@ -1,6 +1,6 @@
 // What the core asks of a validator and what it gets back (RFC 8555 §8, RFC 8737, RFC 8738,
 // RFC 8659). Invariant: plain data both ways, so a real prober, a simulated internet and a
-// recording are interchangeable. Never here: how a probe is made.
+// recording are interchangeable.
 
 import type { Identifier } from './identifier.ts';
 

@@ -5,7 +5,6 @@
 // Invariant: at most one wave is under way, and two begin no closer than a pause: what strangers
 // send costs one wave a pause, however much it is. An ask that was under way when a wave began does
 // not count, for its answer may be older than what the client has seen.
-// Never here: asking, waiting, records.
 
 import { LIMITS } from '../contract/limits.ts';
 import type { RecordKey } from '../record/record.ts';

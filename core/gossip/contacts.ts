@@ -2,7 +2,6 @@
 // knows enough to serve. A node whose database is new waits for one that is not: it would refuse
 // accounts that exist. Where nobody knows anything, all begin together.
 // Invariant: a node that has served before waits no longer than a while, whoever is there.
-// Never here: what an exchange brought.
 
 import type { Membership } from './membership.ts';
 

@@ -1,7 +1,6 @@
 // Last calls to nodes that were removed. A removed node is told so, with its own record, or it would
 // go on serving clients alone: nobody takes its messages any more, and it would never hear why.
 // Invariant: one call at a time for each; nothing that a removed node says is taken in.
-// Never here: the calls themselves, who is removed.
 
 import type { NodeDescriptor } from '../contract/descriptor.ts';
 import { LIMITS } from '../contract/limits.ts';

@@ -1,6 +1,5 @@
 // Under which name a node numbers its events: a new one for each process, and whenever it has
 // forgotten some of them. Invariant: no name is used twice, whatever was restored or copied.
-// Never here: when it is told that it has forgotten events.
 
 import { LIMITS } from '../contract/limits.ts';
 import type { ReplicaState } from '../replica/replica.ts';

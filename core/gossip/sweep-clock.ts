@@ -3,7 +3,6 @@
 // all nodes agree on.
 // Invariant: a clock that is ahead for less than the caution removes nothing that a right one
 // keeps, and one clock that is right keeps all others from removing what it keeps.
-// Never here: what is removed.
 
 import type { Now } from '../lib/time.ts';
 

@@ -4,7 +4,7 @@
 // meets a name that it does not know has forgotten it, with its process or for want of room; then
 // both forget, and say it in full.
 // Invariant: a name stands for one vector on every node and for ever, so what is understood is what
-// was meant; memory only decides how long a message is. Never here: what vectors are about.
+// was meant; memory only decides how long a message is.
 
 import { LIMITS } from '../contract/limits.ts';
 import { toBase64Url } from '../lib/bytes.ts';

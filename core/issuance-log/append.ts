@@ -1,7 +1,7 @@
 // A chosen batch becomes part of the log in this node's database: its tiles, where each certificate
 // stands, and the batch itself.
 // Invariant: all of it is written in one transaction with the votes after it, so a log that was
-// broken off anywhere goes on as it is. Never here: how a batch was chosen.
+// broken off anywhere goes on as it is.
 
 import { toBase64 } from '../lib/bytes.ts';
 import type { Transaction } from '../step/transaction.ts';

@@ -2,7 +2,7 @@
 // and how often the votes were written; and at which size of the log this node went on alone, if it did.
 // Where it and the database disagree, votes were lost.
 // Invariant: the database is written first and the file before anybody hears of a vote. So after a
-// crash the file may be a little behind, and is never ahead. Never here: files.
+// crash the file may be a little behind, and is never ahead.
 
 import type { DurableVotes } from './issuance-log.ts';
 import { remembers } from './votes.ts';

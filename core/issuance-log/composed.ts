@@ -1,8 +1,7 @@
 // What the log lacks, as the next batch: certificates that this node knows of, as many as there is
 // room for in the last tile, and who votes after it. Where only the voters are to change, an entry
 // that says nothing does it (MTC, Log Entries: any entry may).
-// Invariant: no certificate gets into the log twice, for whoever writes has all of it. Never here:
-// who may write.
+// Invariant: no certificate gets into the log twice, for whoever writes has all of it.
 
 import { LIMITS } from '../contract/limits.ts';
 import type { Membership } from '../gossip/membership.ts';

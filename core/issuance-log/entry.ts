@@ -3,7 +3,6 @@
 // part that is signed, since two sides of a partition may sign one certificate twice. The entry of a
 // Merkle Tree certificate is what the certificate says, with a hash of its key.
 // Invariant: one entry has one encoding, so a certificate's entry can be made again and compared.
-// Never here: X.509, where entries are kept.
 
 import { assert } from '../lib/assert.ts';
 import { concatBytes } from '../lib/bytes.ts';

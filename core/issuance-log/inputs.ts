@@ -1,6 +1,5 @@
 // The inputs that are about the issuance log, each to its handler.
-// Invariant: a member's question is always answered, or its host would wait. Never here: what comes
-// of them.
+// Invariant: a member's question is always answered, or its host would wait.
 
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Leases } from '../cluster/leases.ts';

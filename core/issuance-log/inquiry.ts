@@ -3,7 +3,7 @@
 // nodes than behind any other. Who has accepted it or has it in its log does; this node itself would.
 // So a member that lies needs one that does not, unless all others are away or know less; where the log has
 // three voters or fewer it can then do what it could do by voting falsely.
-// Invariant: all who were asked have answered, or failed to. Never here: whom to ask.
+// Invariant: all who were asked have answered, or failed to.
 
 import type { Batch } from './votes.ts';
 

@@ -1,7 +1,7 @@
 // What a node holds of the issuance log besides its rows: its part in the votes, what the log lacks,
 // what other nodes were asked, and when the next thing is due.
 // Invariant: everything here is lost with the process, but for `durable`, which is as the row of the
-// votes has it. Never here: rows, messages, what is done when something is due.
+// votes has it.
 
 import type { RangeQuery } from '../contract/effect.ts';
 import { LIMITS } from '../contract/limits.ts';

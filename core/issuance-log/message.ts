@@ -1,6 +1,6 @@
 // What nodes ask each other about the log, and how they answer: votes, and batches that are chosen.
 // Invariant: what is read here is sound down to the last member and bounded; a ballot is always the
-// sender's own. Never here: how messages travel, what a node does with them.
+// sender's own.
 
 import { LIMITS } from '../contract/limits.ts';
 import { fromBase64 } from '../lib/bytes.ts';

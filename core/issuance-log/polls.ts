@@ -1,7 +1,7 @@
 // What nodes say to each other about the log: questions go out, those of others are answered, and
 // answers are taken in.
 // Invariant: a vote is on disk before it is told; nobody votes with a node whose log has other
-// entries; an answer is taken for no other question than its own. Never here: when to ask.
+// entries; an answer is taken for no other question than its own.
 
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Input } from '../contract/input.ts';

@@ -1,7 +1,6 @@
 // The TLS presentation language (RFC 8446 §3), as far as the log's structures need it: numbers in
 // network byte order, and vectors behind their lengths.
 // Invariant: what is read is in bounds, and a reader that has met its end says so instead of guessing.
-// Never here: any structure made of these.
 
 import { assert } from '../lib/assert.ts';
 import { concatBytes } from '../lib/bytes.ts';

@@ -1,7 +1,7 @@
 // Proofs about the log, made and checked: that an entry is in a subtree, and that a subtree is part
 // of the log at some size (MTC, Subtree Inclusion Proofs and Subtree Consistency Proofs).
 // Invariant: checking needs nothing but the hash function and what is handed in, and follows the
-// draft step by step. Never here: signatures, where hashes come from.
+// draft step by step.
 
 import { assert } from '../lib/assert.ts';
 import { equalBytes } from '../lib/bytes.ts';

@@ -2,7 +2,7 @@
 // the checkpoint that was signed last, and the node's votes. These are local records: kinds with a
 // dot in their name, which no node of any version takes from another or tells another of.
 // Invariant: rows of one place never change, but for tiles and the list of a tile's batches, which
-// grow; rows of two logs lie side by side. Never here: who may write them, databases.
+// grow; rows of two logs lie side by side.
 
 import { fromBase64, toBase64 } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';

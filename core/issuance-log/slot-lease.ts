@@ -1,7 +1,7 @@
 // The lease on the write slot of the log: one record for the cluster, watched and taken over like the
 // work on an order (cluster/leases.ts). It is renewed only by who gets the log to grow, so a holder
 // that reaches no majority loses it.
-// Invariant: it saves votes that get in each other's way, and decides nothing. Never here: votes.
+// Invariant: it saves votes that get in each other's way, and decides nothing.
 
 import type { Cluster } from '../cluster/cluster.ts';
 import { ownerOf } from '../cluster/leases.ts';

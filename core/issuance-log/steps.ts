@@ -1,6 +1,6 @@
 // One step of this node in the votes, with what has to last of it.
 // Invariant: votes, and a batch that they lead to, are written in one transaction, before anything
-// that shows them; a step that lacks a row leaves no trace. Never here: what to step for, messages.
+// that shows them; a step that lacks a row leaves no trace.
 
 import { assert } from '../lib/assert.ts';
 import type { RecordKey } from '../record/record.ts';

@@ -1,7 +1,6 @@
 // Which intervals of a log are subtrees, and which two subtrees cover any other interval (MTC,
 // Subtrees). An interval has its start in it and its end not.
 // Invariant: indexes go up to 2^48, so nothing here uses operators that cut numbers to 32 bits.
-// Never here: hashes.
 
 export interface Interval {
   readonly start: number;

@@ -10,7 +10,7 @@
 // handler as `Transaction.get` does, if the tile is not in memory; nothing here minds running again.
 //
 // Invariant: memory and cost of an append or a proof follow from the batch and the logarithm of the
-// log. Never here: entries, stores, which size of the log is the right one.
+// log.
 
 import { assert } from '../lib/assert.ts';
 import { FORMAT } from './format.ts';

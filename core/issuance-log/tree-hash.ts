@@ -1,6 +1,6 @@
 // How a Merkle Tree is hashed (RFC 9162 §2.1.1): entries and nodes begin with different octets, so
 // that none can be taken for the other.
-// Invariant: the hash function is handed in and synchronous. Never here: where hashes are kept.
+// Invariant: the hash function is handed in and synchronous.
 
 import type { Primitives } from '../contract/primitives.ts';
 import { FORMAT } from './format.ts';

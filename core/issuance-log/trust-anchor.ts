@@ -1,6 +1,6 @@
 // Trust anchor ids (draft-ietf-tls-trust-anchor-ids, §3): what CAs, logs and cosigners are called. An
 // id is an object identifier below 1.3.6.1.4.1, written without that: "32473.1".
-// Invariant: one id has one text and one binary form. Never here: which id a CA has.
+// Invariant: one id has one text and one binary form.
 
 import { concatBytes } from '../lib/bytes.ts';
 

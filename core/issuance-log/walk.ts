@@ -4,7 +4,7 @@
 // version vector that goes with it. A certificate that is new since then has an event which that vector does
 // not cover, so the next start looks through such events alone.
 // Invariant: a page at a time, and none while there is no room for it; what is noted speaks for all
-// certificates that the vector covers. Never here: pauses.
+// certificates that the vector covers.
 
 import type { Chore } from '../contract/input.ts';
 import { LIMITS } from '../contract/limits.ts';

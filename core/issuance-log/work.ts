@@ -1,7 +1,6 @@
 // What a node does for the log by itself: it goes on with what it remembers, hears what the others
 // have chosen, writes while the slot is its own, and has the log signed as it has it.
 // Invariant: nothing here is waited for by an order; all of it can be done twice without harm.
-// Never here: how votes are counted, messages.
 
 import type { Cluster } from '../cluster/cluster.ts';
 import { LIMITS } from '../contract/limits.ts';

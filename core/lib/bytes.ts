@@ -1,6 +1,5 @@
 // Bytes and text without the host's help: UTF-8, base64, base64url, hexadecimal (RFC 4648).
 // Invariant: every decoder is strict: one text for one byte string, everything else is refused.
-// Never here: anything that knows what the bytes mean.
 
 const STANDARD = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
 const URL_SAFE = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';

@@ -2,7 +2,6 @@
 // JSON.parse alone keeps the last of two members of one name, silently.
 // Invariant: what is returned is data that every database and every peer can hold unchanged: no
 // repeated names, no infinite numbers, no NUL, no lone surrogates, no deeper than the limit.
-// Never here: what any member means.
 
 /** A reading that succeeded, or the sentence that tells the client what is wrong. */
 export type Reading<T> =

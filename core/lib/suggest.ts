@@ -1,6 +1,5 @@
 // "Did you mean …?": the known name nearest to what was typed, for keys, values, commands and
 // options. Invariant: a pure function; on a tie the first candidate wins, so answers are stable.
-// Never here: what to do about it.
 
 /** Longer words are compared by their beginning only, which bounds the work. */
 const MAX_LENGTH = 64;

@@ -3,7 +3,6 @@
 // the end the newest takes the place of the oldest. So the log needs no deletion, which nodes of an
 // older version would not know of, and its size is bounded.
 // Invariant: a line never changes, and the number of a line is never given twice by one database.
-// Never here: what is worth a line.
 
 import type { AuditTold } from '../contract/audit-command.ts';
 import { LIMITS } from '../contract/limits.ts';

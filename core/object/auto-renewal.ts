@@ -1,6 +1,5 @@
 // The certificates of an order that is renewed without being asked (RFC 8739, "STAR"): when each begins
 // and ends. Invariant: it follows from the order alone, so that all nodes make the same certificates.
-// Never here: making them.
 
 import { graceOf } from '../lib/time.ts';
 import type { Draft } from '../step/transaction.ts';

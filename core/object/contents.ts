@@ -2,8 +2,7 @@
 // readers in records.ts rely on. Whoever has valid keys can write any JSON into a register, and
 // what is once merged is read again at every start.
 // Invariant: what `faultOf` finds nothing in no reader stumbles over, and so does any join of such
-// records; members and kinds that this version does not know are let through. Never here: whether a
-// content is true.
+// records; members and kinds that this version does not know are let through.
 
 import {
   type Identifier,

@@ -6,7 +6,7 @@
 // What that lacks: what other nodes made a moment ago, or beyond a partition; what was before the start
 // of this process; and the least recent counts, where more than LIMITS.rates are under way.
 // Invariant: of what is counted, nothing older than an hour and a slot counts, and nothing younger than
-// an hour is left out. Never here: how many are too many.
+// an hour is left out.
 
 import { mailboxOf } from '../contract/mail-address.ts';
 import type { Now } from '../lib/time.ts';

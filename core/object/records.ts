@@ -1,7 +1,7 @@
 // The ACME objects as they lie in records, with types: what each kind's fields hold, how to read
 // them, and the status that follows from them. Stored status is a rung of a ladder; what depends
 // on the clock (expired) or on other records (ready) is computed at every read.
-// Invariant: reading never changes anything. Never here: HTTP, JSON for clients.
+// Invariant: reading never changes anything.
 
 import { type Identifier, identifierKey } from '../contract/identifier.ts';
 import type { CertificateTerms } from '../contract/issuance.ts';

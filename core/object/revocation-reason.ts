@@ -1,5 +1,5 @@
 // Why a certificate is revoked (RFC 5280 §5.3.1): the names, and the codes a client or an operator
-// may give. Invariant: codes are stored and signed, so none ever changes. Never here: who may revoke.
+// may give. Invariant: codes are stored and signed, so none ever changes.
 
 import type { Json } from '../lib/json.ts';
 

@@ -2,7 +2,6 @@
 // he showed; here is what the records say of it now.
 // Invariant: a disabled or deleted operator is nobody, from the moment this node has heard of it;
 // every refusal is the same, so that nobody learns which operators there are.
-// Never here: what a token or a cookie looks like, counting failures.
 
 import type { WebResponse } from '../contract/effect.ts';
 import type { OperatorCommand, OperatorProof } from '../contract/operator-command.ts';

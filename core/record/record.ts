@@ -1,7 +1,6 @@
 // The unit of replication and of storage: a record of one kind, whose fields each belong to a
 // lattice (schema.ts), stamped with the dot of the event whose content it equals.
 // Invariant: a record is plain JSON data, never mutated after it was made.
-// Never here: what any particular kind means.
 
 import type { Json } from '../lib/json.ts';
 

@@ -2,7 +2,7 @@
 // the digest still speaks for. After a start, and when contents have diverged, all records are
 // walked by origin and number, which finds kinds of every version.
 // Invariant: a record counts once, whatever is written meanwhile; all events of one dot are counted
-// together. Never here: when the walk goes on.
+// together.
 
 import { assert } from '../lib/assert.ts';
 import type { Record } from '../record/record.ts';

@@ -2,7 +2,6 @@
 // again.
 // Invariant: a change of state and its records become durable together, or the vector would speak
 // for records that are not there. Facts of fetches are not kept: they begin again from the vector.
-// Never here: other facts of a node.
 
 import { compareText } from '../record/canonical.ts';
 import type { Origin } from '../record/record.ts';

@@ -1,7 +1,7 @@
 // Large vectors as a base that many share, and a few entries on top of it, so that what a write or a
 // message costs follows from what it changes and not from how many origins there ever were.
 // Invariant: no vector is ever mutated, nor a map that was made part of one; which layers a vector is
-// made of shows in nothing but time. Never here: what vectors mean.
+// made of shows in nothing but time.
 
 import type { Origin } from '../record/record.ts';
 

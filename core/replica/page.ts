@@ -1,7 +1,7 @@
 // What two replicas say to each other: an ask (what the asker has seen, and where the last page
 // ended) and a page of records. Plain data; the forms for the wire are at the end of the file.
 // Invariant: what `readAsk` and `readPage` let through is valid down to the last field, so nothing
-// behind them meets a malformed value. Never here: how a page is filled or merged.
+// behind them meets a malformed value.
 
 import type { Json } from '../lib/json.ts';
 import { isWellFormed } from '../record/canonical.ts';

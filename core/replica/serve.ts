@@ -3,7 +3,6 @@
 // first, but for a newcomer, who does nothing before it has all.
 // Invariant: a page is complete only if at the instant of the state nothing that the asker lacks is
 // left out of this page and the ones before it. Serving changes nothing.
-// Never here: what the receiver does with it.
 
 import { assert } from '../lib/assert.ts';
 import { compareText, sizeOf } from '../record/canonical.ts';

@@ -1,7 +1,7 @@
 // The digest after changes, and beside it that of a walk over all records (count.ts), which finds out
 // what the database really holds.
 // Invariant: a record counts once in the walk. What lies before it is skipped here, and what changes
-// make lies behind it or beyond where it ends. Never here: the walk.
+// make lies behind it or beyond where it ends.
 
 import type { Dot, Record } from '../record/record.ts';
 import { advance, type Digest, type KeyedHash, type Step } from './digest.ts';

@@ -1,7 +1,6 @@
 // Version vectors: per origin, up to which of its events a node has seen. An origin that is missing
 // stands at zero. The size is one entry per incarnation that ever wrote, whatever the records.
 // Invariant: a vector is never mutated; the text form is sorted, so one vector has one form.
-// Never here: which records exist.
 
 import type { Json } from '../lib/json.ts';
 import { compareText } from '../record/canonical.ts';

@@ -2,7 +2,6 @@
 // of them in its database; a read that is not warm stops the caller, who is run again with the
 // answer.
 // Invariant: nothing here is called after a change was made, so running again is safe.
-// Never here: how records are kept.
 
 import type { Origin, Record, RecordKey } from '../record/record.ts';
 import type { Position } from './page.ts';

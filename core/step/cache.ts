@@ -4,7 +4,6 @@
 // Invariant: an entry written while a load was under way stays until that load has come back, so
 // a late answer can never replace a newer version that was evicted meanwhile. Reading drops
 // nothing: what one load brought can be read as a whole, however small the cache is.
-// Never here: what a record means.
 
 import { assert } from '../lib/assert.ts';
 import { BloomFilter } from '../lib/bloom-filter.ts';

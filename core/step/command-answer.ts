@@ -1,5 +1,5 @@
 // Answers to operators: JSON that says what stands now, or what is wrong and what to do.
-// Invariant: every refusal names a way on. Never here: what any command does.
+// Invariant: every refusal names a way on.
 
 import type { WebResponse } from '../contract/effect.ts';
 import type { Json } from '../lib/json.ts';

@@ -1,7 +1,6 @@
 // Jobs that wait for records of the database. Invariant: a load ends once, and then everything that
 // it brought is warm; a job whose client has gone meanwhile does not come back. Loads of one job
 // may push each other out of the cache: one that comes back too often gets all its records at once.
-// Never here: running jobs, what they need the records for.
 
 import type { EffectOf } from '../contract/effect.ts';
 import type { Input, Loaded } from '../contract/input.ts';

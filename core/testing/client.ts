@@ -1,5 +1,5 @@
 // An ACME client for tests of the core: signs requests with real keys and sends them through a
-// Rig. Invariant: what it sends is well-formed unless a test asks otherwise. Never here: checks.
+// Rig. Invariant: what it sends is well-formed unless a test asks otherwise.
 
 import { createHmac, type KeyObject, sign } from 'node:crypto';
 import { newKeyPair } from '../../io/crypto/key-pair.ts';

@@ -1,5 +1,4 @@
 // A page and an ask that say nothing, as they travel: tests of liars put their lies into them.
-// Never here: lies.
 
 import type { Json } from '../lib/json.ts';
 import { askToJson, pageToJson } from '../replica/page.ts';

@@ -1,6 +1,6 @@
 // Seeded mutation of texts and JSON, for fuzzing. The generator is Marsaglia's xorshift32, so a seed
 // gives the same mutations on every machine. Invariant: nothing here is asked for randomness but
-// the generator. Never here: what is fuzzed.
+// the generator.
 
 export type Draw = (below: number) => number;
 

@@ -1,4 +1,4 @@
-// A `node` record as a member writes it. Never here: expectations.
+// A `node` record as a member writes it.
 
 import type { NodeDescriptor } from '../contract/descriptor.ts';
 import type { Json } from '../lib/json.ts';

@@ -1,5 +1,5 @@
 // Decodes DER and encodes it anew, the slow way to tell whether bytes are DER.
-// Invariant: what comes out is DER. Never here: deciding what to do when it differs.
+// Invariant: what comes out is DER.
 
 import { encode, setOf, TAG } from '../../io/crypto/der.ts';
 import { childrenOf, DerError, DerReader } from '../../io/crypto/der-reader.ts';

@@ -1,6 +1,6 @@
 // A node in a bottle, for tests of the core: a map as database, an obedient validator, a CA that
 // signs JSON, and a clock the test turns. Effects are carried out at once and in order.
-// Invariant: deterministic but for the keys clients draw. Never here: HTTP, files, real X.509.
+// Invariant: deterministic but for the keys clients draw.
 
 import { createPrimitives } from '../../io/crypto/primitives.ts';
 import { readAttestation } from '../../io/validate/device-attest-01.ts';

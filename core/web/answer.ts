@@ -1,6 +1,6 @@
 // What a handler wants answered, and how that becomes a response: status, JSON, links (RFC 8288),
 // the headers every ACME answer carries (RFC 8555 §6.5, §7.1) and CORS.
-// Invariant: every problem document the server sends is made here. Never here: deciding anything.
+// Invariant: every problem document the server sends is made here.
 
 import type { WebResponse } from '../contract/effect.ts';
 import { LIMITS } from '../contract/limits.ts';

@@ -1,7 +1,6 @@
 // Optional members of what clients send (RFC 8555 §7). Programs with typed objects write the empty
 // value of a type where they have nothing to say, Go's zero time for one: that is as good as no
 // member. Invariant: a list is never empty in this sense, since an empty one says something.
-// Never here: what a member means.
 
 import { fromBase64Url, fromUtf8 } from '../lib/bytes.ts';
 import type { Json, JsonObject } from '../lib/json.ts';

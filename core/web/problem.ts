@@ -1,7 +1,6 @@
 // The problems an ACME server reports (RFC 8555 §6.7, RFC 8739 §6.3, RFC 9773 §7.4, profiles,
 // dns-persist-01, device attestation), one row each, and the error that carries one from pure code to
-// the web edge. Invariant: every refusal of a client's request is a Problem of this table. Never here:
-// HTTP.
+// the web edge. Invariant: every refusal of a client's request is a Problem of this table.
 
 import type { Relayed } from '../contract/effect.ts';
 import type { Identifier } from '../contract/identifier.ts';

@@ -2,7 +2,6 @@
 // `openChannel` in open-channel.ts makes one.
 // Invariant: what an `open…` or `conclude…` method returns is authentic, meant for us, fresh, said
 // once, and, if it answers, answers just that request; everything else is a ChannelRefusal.
-// Never here: HTTP, ACME, and what asks and pages mean.
 
 import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import type { Json } from '../../core/lib/json.ts';

@@ -8,7 +8,7 @@
 // message the one that was sent: its head is CBOR, all of it is sealed, and whoever reads the
 // content checks it down to the last field.
 // Invariant: the length is known, and bounded, before anything is decompressed, and the depth before
-// anything is read. Never here: keys.
+// anything is read.
 
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import type { Json } from '../../core/lib/json.ts';

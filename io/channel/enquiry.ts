@@ -4,7 +4,6 @@
 // it may hold keys of accounts and travels over plain HTTP. An old question that is sent again gets
 // an answer that its sender cannot read.
 // Invariant: only holders of the CA's key are answered, and only they can read it.
-// Never here: what is told.
 
 import { createHmac, randomBytes } from 'node:crypto';
 import { equalBytes, fromUtf8, toHex, toUtf8 } from '../../core/lib/bytes.ts';

@@ -1,7 +1,7 @@
 // What is said over the fast channel, as content of messages: calls, and what comes of a request that
 // was handed on. Requests and their answers stand beside the JSON, octet for octet.
 // Invariant: what is read here is right down to the last member, and of an answer's headers only those
-// are taken that a node has answers say. Never here: keys, what a call brings about.
+// are taken that a node has answers say.
 
 import type { Relayed } from '../../core/contract/effect.ts';
 import type { Unanswered } from '../../core/contract/input.ts';

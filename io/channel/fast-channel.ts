@@ -7,7 +7,6 @@
 // Invariant: no nonce is used twice under one key: a boot of the caller counts up, and a boot is a
 // part of the key. Keys live as long as the memory that catches replays, and hardly longer than the
 // KEM key under which they were handed over is known to be the caller's.
-// Never here: how keys are handed over, and what a call brings about.
 
 import {
   createCipheriv,

@@ -1,7 +1,7 @@
 // The channel of a node, put together: who is a member, which boot and key each has told us, what
 // is due to be answered; the sealing itself is done in a thread, the fast channel here.
 // Invariant: each question is answered at most once and each answer taken at most once; every
-// refusal is counted. Never here: the cryptography.
+// refusal is counted.
 
 import { randomBytes } from 'node:crypto';
 import type { NodeDescriptor } from '../../core/contract/descriptor.ts';

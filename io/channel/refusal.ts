@@ -1,7 +1,6 @@
 // Why a message between nodes is refused: one table of every reason, with the HTTP status a caller
 // gets, the words for the log, and, as its name, the label in metrics.
 // Invariant: every reason has its own name, status and words; nothing of a refused message is used.
-// Never here: the checks themselves.
 
 export type RefusalName =
   | 'header'

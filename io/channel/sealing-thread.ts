@@ -1,6 +1,6 @@
 // This side of the sealing thread: tasks go out, outcomes come back in the same order.
 // Invariant: every task settles, also when the thread dies or is closed; nobody waits for ever, and
-// no more than MOST_WAITING wait at once. Never here: what the tasks do.
+// no more than MOST_WAITING wait at once.
 
 import { Worker } from 'node:worker_threads';
 import { ChannelRefusal } from './refusal.ts';

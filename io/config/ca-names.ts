@@ -1,7 +1,7 @@
 // Whether a CA is called what the configuration says. The name goes into certificates when the CA
 // is made, and to change it in the file later changes nothing.
 // Invariant: a certificate that is missing or cannot be read is no matter of names: the server says
-// so when it starts. Never here: opening a CA.
+// so when it starts.
 
 import { X509Certificate } from 'node:crypto';
 import { subjectParts } from '../crypto/subject.ts';

@@ -1,5 +1,5 @@
 // The configuration in force, for people and scripts to look at: TOML names, plain values.
-// Invariant: no secret is in it, so it may be printed, logged and sent. Never here: parsing.
+// Invariant: no secret is in it, so it may be printed, logged and sent.
 
 import { redact, redactUrl } from '../log.ts';
 import type { Config } from './setting/config.ts';

@@ -1,7 +1,7 @@
 // Writes akamu.example.toml, which is also what `akamu init --full` writes: every setting with its
 // words, its bounds and its default.
 // Invariant: as written it parses to the defaults; with the `#` of every commented setting removed
-// it parses too. Settings are commented as `#key`, words as `# word`. Never here: any setting.
+// it parses too. Settings are commented as `#key`, words as `# word`.
 
 import { SCHEMA } from './setting/schema.ts';
 import {

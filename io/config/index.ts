@@ -1,5 +1,5 @@
 // The configuration for the rest of the program: the type, the reader, the file, the example.
-// Invariant: nothing but re-exports. Never here: code.
+// Invariant: nothing but re-exports.
 
 export { effectiveConfig } from './effective.ts';
 export { type ConfigError, renderErrors } from './error.ts';

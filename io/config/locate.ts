@@ -2,7 +2,6 @@
 // syntax errors only; this scanner gives them for everything, so that any complaint can point.
 // Invariant: it never throws and always ends, whatever the text; for a valid text it finds every
 // key the parser finds, arrays of tables, dotted, quoted and inline keys included.
-// Never here: judging the text (smol-toml does that), or knowing what a key means.
 
 import { parse } from 'smol-toml';
 

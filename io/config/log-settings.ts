@@ -1,6 +1,6 @@
 // What must hold within [mtc], and what of it says something that this log does not need: the names of
 // its settings are older than the log.
-// Invariant: a setting that has no effect is told of, and never refused. Never here: opening the log.
+// Invariant: a setting that has no effect is told of, and never refused.
 
 import { dirname, join, resolve } from 'node:path';
 import { readTrustAnchorId } from '../../core/issuance-log/trust-anchor.ts';

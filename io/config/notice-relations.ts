@@ -1,6 +1,5 @@
 // What must hold between the settings of [notices], and of [email_challenge]: a mail has a way, a sender
 // and a reader.
-// Never here: bounds of a single value.
 
 import type { Violation } from './relations.ts';
 import type { Config } from './setting/config.ts';

@@ -1,7 +1,6 @@
 // What a running server does not take from silence. Whoever saves a file on a full disk has an empty
 // one, or the first half; the defaults in the place of the rest would let in whom nobody let in.
-// Invariant: what the file says is done, however open it is. Never here: the first start, which has
-// nothing to compare with.
+// Invariant: what the file says is done, however open it is.
 
 import { effectiveConfig } from './effective.ts';
 import type { ConfigError } from './error.ts';

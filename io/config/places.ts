@@ -1,6 +1,6 @@
 // From what is wrong with a configuration to where it stands in the text.
 // Invariant: every fault gets a place; what is absent is pointed at through its section. Secrets
-// are not drawn. Never here: finding what is wrong.
+// are not drawn.
 
 import { type ConfigError, type Fault, pointAt } from './error.ts';
 import { indexToml, type Path, type Span, type TomlIndex } from './locate.ts';

@@ -1,7 +1,7 @@
 // What the configurations of all nodes of a cluster have in common, for one that is to join them:
 // what differs from the defaults, by its TOML names.
 // Invariant: what belongs to one host (files, its peers, where it listens for them) is no part of it;
-// it may hold secrets, so it is for holders of the CA's key alone. Never here: how it is sent.
+// it may hold secrets, so it is for holders of the CA's key alone.
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';

@@ -1,7 +1,7 @@
 // The short configuration that `akamu init` writes from a few answers: what differs from the
 // defaults, and a few commented lines that are asked for next.
 // Invariant: the server takes it as written and gives no warning, and takes it with every commented
-// setting switched on. Settings are commented as `#key`, words as `# word`. Never here: questions.
+// setting switched on. Settings are commented as `#key`, words as `# word`.
 
 import { isLoopbackHost } from '../validate/own-addresses.ts';
 

@@ -1,5 +1,5 @@
 // What to do about a syntax error: the parser says what is wrong, this says how to mend it.
-// Invariant: every message gets an answer. Never here: anything about akamu's own keys.
+// Invariant: every message gets an answer.
 
 const FIXES: readonly (readonly [RegExp, string])[] = [
   [/redefine/, 'keep one of the two definitions; several CAs are written as [[ca]]'],

@@ -1,6 +1,5 @@
 // The answer to a key that akamu.toml does not have: the key that was probably meant, the section
 // where it belongs, or what became of it. Invariant: it always ends in something to do.
-// Never here: the refusal itself (read.ts).
 
 import { nearest } from '../../core/lib/suggest.ts';
 import { quote } from './error.ts';

@@ -1,6 +1,6 @@
 // The parts of a certificate (RFC 5280 §4.1) that node:crypto does not tell octet for octet: issuer,
 // subject and extensions.
-// Invariant: no extension stands twice. Never here: what extensions mean, signatures.
+// Invariant: no extension stands twice.
 
 import { contextTag, TAG } from './der.ts';
 import { childrenOf, DerError, DerReader, objectIdentifierOf, readDer } from './der-reader.ts';

@@ -1,7 +1,7 @@
 // Strict reading of DER (ITU-T X.690 §8, §10, §11). Untrusted bytes come in here.
 // Invariant: nothing but DER is accepted: lengths definite and minimal, tags below 31, integers
 // minimal, unused bits zero, times whole seconds. The one exception is the order of a SET OF,
-// which only `isDer` tells. Never here: any structure that is made of these values.
+// which only `isDer` tells.
 
 import { fromUtf8 } from '../../core/lib/bytes.ts';
 import { parseTime } from '../../core/lib/time.ts';

@@ -2,7 +2,6 @@
 // Node.js 20 can hang for good when a key that it has just generated tells of itself (as a JWK, or
 // its details): collecting the finished generation takes the lock that the telling holds. So a key
 // is written and read again at once, and nothing shares its lock.
-// Never here: where keys are kept.
 
 import {
   createPrivateKey,

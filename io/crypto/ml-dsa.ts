@@ -1,7 +1,7 @@
 // ML-DSA (FIPS 204): signatures are verified by Node's own where it has it (OpenSSL 3.5, since Node
 // 24), which takes a tenth of the time, and by noble elsewhere.
 // Invariant: both give the same verdict. Keys are made and messages signed by noble everywhere: Node
-// has no way to sign one message the same every time. Never here: how keys are stored.
+// has no way to sign one message the same every time.
 
 import { createPublicKey, type JsonWebKeyInput, verify } from 'node:crypto';
 import { ml_dsa44, ml_dsa65, ml_dsa87 } from '@noble/post-quantum/ml-dsa.js';

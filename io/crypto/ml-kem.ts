@@ -1,7 +1,6 @@
 // ML-KEM-768 (FIPS 203): Node's own where it has it (OpenSSL 3.5, since Node 24), which takes a
 // twentieth of the time, and noble elsewhere.
 // Invariant: a seed is the same key in both, and each opens what the other sealed to it.
-// Never here: what is done with the shared secret.
 
 import * as crypto from 'node:crypto';
 import { ml_kem768 } from '@noble/post-quantum/ml-kem.js';

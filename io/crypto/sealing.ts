@@ -2,7 +2,6 @@
 // MAC over what is sealed, so that equal contents have equal sealings on every node and no two
 // contents share a nonce (the idea of RFC 5297 and RFC 8452). Layout: nonce, ciphertext, tag.
 // Invariant: a function of its arguments; what does not open under key and context gives nothing.
-// Never here: where the key comes from.
 
 import { createCipheriv, createDecipheriv, createHmac, timingSafeEqual } from 'node:crypto';
 

@@ -1,7 +1,6 @@
 // Verifying JWS signatures (RFC 7515 §5.2) with the algorithms of core/web/jws-algorithm.ts:
 // OpenSSL through node:crypto; ML-DSA has a file of its own.
 // Invariant: a hostile signature or key makes the answer false; nothing is ever thrown.
-// Never here: signing, reading keys.
 
 import { constants, type KeyObject, verify } from 'node:crypto';
 import type { Jwk } from '../../core/contract/primitives.ts';

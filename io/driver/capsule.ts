@@ -3,7 +3,7 @@
 // take a line each, so that the input of a step that never ended is there too.
 // Invariant: no key is written but that of the digest, which opens nothing and without which nothing
 // could be compared. What the node computed with keys (MACs) is written, so that the recording can be
-// replayed without them. Never here: files, replaying.
+// replayed without them.
 
 import { createHash } from 'node:crypto';
 import type { Effect } from '../../core/contract/effect.ts';

@@ -2,7 +2,7 @@
 // them outside waits until every change before it is durable, and a read finds the changes before it
 // and none of those behind it.
 // Invariant: an action given after a change runs only once that change is durable; actions run in
-// the order given. After a failed commit nothing runs any more. Never here: what actions do.
+// the order given. After a failed commit nothing runs any more.
 
 import { keyText, type Record, type RecordKey } from '../../core/record/record.ts';
 import type { Facts } from '../../core/replica/facts.ts';

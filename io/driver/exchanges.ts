@@ -1,6 +1,6 @@
 // What peers have asked of the core and it has not answered yet. Invariant: every exchange ends
 // once, with the core's answer or with the reason why there is none, and no more than a bound of
-// them are open. Never here: messages, HTTP.
+// them are open.
 
 import type { Json } from '../../core/lib/json.ts';
 

@@ -1,6 +1,6 @@
 // The way to peers: what the driver has done for it, and how each call becomes one input.
 // Invariant: every call ends in exactly one input, with the answer or with the reason why there is
-// none. Never here: sealing, HTTP.
+// none.
 
 import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import type { EffectOf, Relayed } from '../../core/contract/effect.ts';

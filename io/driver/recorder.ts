@@ -2,7 +2,7 @@
 // simulator can replay it bit for bit.
 // Invariant: recording changes nothing of what the node does, and when it fails the node goes on
 // without it. A line is with the operating system before the step it tells of goes on, so that a
-// process that dies leaves the input that killed it. Never here: the form of a capsule.
+// process that dies leaves the input that killed it.
 
 import { closeSync, mkdirSync, openSync, readdirSync, unlinkSync, writeSync } from 'node:fs';
 import { join } from 'node:path';

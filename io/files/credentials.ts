@@ -1,7 +1,7 @@
 // Certificates and keys as operators have them: PEM or DER, with text around, joined, repeated, keys
 // and certificates in one file. What comes out is plain PEM, which every program takes.
 // Invariant: a file is taken with all that is wanted of it, or refused with its name and, where it
-// can be converted, the command that does it. Never here: whether a certificate or key is good.
+// can be converted, the command that does it.
 
 import { equalBytes } from '../../core/lib/bytes.ts';
 import { shellWord } from '../printable.ts';

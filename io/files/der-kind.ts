@@ -1,6 +1,5 @@
 // What a DER structure is, known by its outline: files are named wrongly, and PEM labels too.
-// Invariant: nothing is refused here; what has no known outline is of no kind. Never here: whether a
-// structure is right.
+// Invariant: nothing is refused here; what has no known outline is of no kind.
 
 import { toHex } from '../../core/lib/bytes.ts';
 import { childrenOf, DerError, DerReader, type DerValue } from '../crypto/der-reader.ts';

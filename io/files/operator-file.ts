@@ -1,6 +1,6 @@
 // What operators hand over as a file: configurations, certificates, keys, passphrases, scenarios.
 // Invariant: one read of a bounded file, whatever its encoding; what is refused is refused at once,
-// with its name and the fix. Never here: what a file is about.
+// with its name and the fix.
 
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { OperatorError } from '../operator-error.ts';

@@ -1,6 +1,6 @@
 // PEM, the text form of keys and certificates (RFC 7468). Lines of 64 characters out; in, all that
 // OpenSSL takes and some more, since people paste, mail and join such files.
-// Invariant: a block's content is strict base64, or it is none. Never here: what a block is about.
+// Invariant: a block's content is strict base64, or it is none.
 
 import { fromBase64 } from '../../core/lib/bytes.ts';
 

@@ -1,6 +1,5 @@
 // The certificates that this machine trusts.
 // Node.js reads them itself from 22.15 on; before that it knows only those it was built with.
-// Never here: what a server is checked for.
 
 import { existsSync, readFileSync } from 'node:fs';
 import * as tls from 'node:tls';

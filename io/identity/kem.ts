@@ -1,7 +1,6 @@
 // The KEM of the channel with the algorithms that go with it: ML-KEM-768, HKDF-SHA-256, AES-256 key
 // wrap, AES-256-GCM (RFC 9936 §2.2.1, RFC 8619, RFC 3565, RFC 5084).
 // Invariant: one suite is one fixed set of algorithms; nothing is negotiated.
-// Never here: how messages are laid out.
 
 import { hash } from 'node:crypto';
 import { type Kem, ML_KEM_768_OID, mlKem768 } from '../crypto/ml-kem.ts';

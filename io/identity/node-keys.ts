@@ -2,7 +2,6 @@
 // replaced, and kept as three text facts, of which the private two are wrapped.
 // Invariant: the node's id follows from the signing key, so it lasts as long as that key: a new KEM
 // key or URL is vouched for by it anew, with a later `madeMs`; a new signing key is a new node.
-// Never here: keys of others, and the database that keeps these.
 
 import {
   createCipheriv,

@@ -1,7 +1,7 @@
 // Everything that a database holds, copied into another one: how a backup is made of a server, and
 // how any backup is restored.
 // Invariant: what is copied is of one moment, as far as the source stands still; memory does not grow
-// with it; a copy that was broken off says so. Never here: files, which database it is.
+// with it; a copy that was broken off says so.
 
 import { hash } from 'node:crypto';
 import type { Selection } from '../../core/record/columns.ts';

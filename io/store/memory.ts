@@ -1,6 +1,6 @@
 // A store in memory, for tests: the same contract as the databases, kept on a `MemoryDisk` that
 // outlives the store as a file would.
-// Invariant: nothing handed in or out is shared with what is kept. Never here: persistence.
+// Invariant: nothing handed in or out is shared with what is kept.
 
 import type { Loaded } from '../../core/contract/input.ts';
 import { meets, type Selection } from '../../core/record/columns.ts';

@@ -1,7 +1,6 @@
 // A record as one row of a table, the same for every database: its key, its dot, five columns to
 // select by, and its fields as JSON text.
 // Invariant: a row that was made here can be stored by every adapter; recordOf(rowOf(r)) equals r.
-// Never here: SQL.
 
 import { assert } from '../../core/lib/assert.ts';
 import { takeFieldsText } from '../../core/record/canonical.ts';

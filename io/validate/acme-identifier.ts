@@ -1,6 +1,6 @@
 // The three things RFC 8737 §3 asks of a challenge certificate and node:crypto cannot tell: its
 // subject alternative names octet for octet, the acmeIdentifier extension, and whether issuer and
-// subject are the same. Invariant: nothing but DER is read. Never here: signatures.
+// subject are the same. Invariant: nothing but DER is read.
 
 import { equalBytes } from '../../core/lib/bytes.ts';
 import { readCertificateParts } from '../crypto/certificate-parts.ts';

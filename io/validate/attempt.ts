@@ -1,6 +1,6 @@
 // One try at proving control, with an end: when its time is up, or the validator closes, it fails
 // with a sentence about what it was waiting for. Invariant: every socket an attempt owns is
-// destroyed when the attempt ends, however it ends. Never here: protocols, retries.
+// destroyed when the attempt ends, however it ends.
 
 import type { ValidationFailure } from '../../core/contract/validation.ts';
 import { InFlight } from '../in-flight.ts';

@@ -1,5 +1,5 @@
 // What the attestation formats have in common: what they are given, and what they prove.
-// Invariant: types alone. Never here: any format.
+// Invariant: types alone.
 
 import type { KeyObject } from 'node:crypto';
 import type { AttestationQuestion } from '../../core/contract/attestation.ts';

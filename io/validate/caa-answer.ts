@@ -1,6 +1,6 @@
 // CAA records read from the wire (RFC 1035 §4, RFC 8659 §4.1), for the answers that c-ares calls
 // malformed: those with an empty value, which is how many say that nobody may issue.
-// Invariant: one question over one connection, with an end. Never here: what the records mean.
+// Invariant: one question over one connection, with an end.
 
 import { randomInt } from 'node:crypto';
 import { connect, type Socket } from 'node:net';

@@ -1,7 +1,7 @@
 // Certification Authority Authorization (RFC 8659, with the parameters of RFC 8657), and for mail addresses
 // RFC 9495. Invariant:
 // every doubt refuses: a lookup that failed, a critical property we do not know, a value that
-// does not parse. Never here: DNS transport, which names are asked for a certificate.
+// does not parse.
 
 import { domainOf } from '../../core/contract/mail-address.ts';
 import type { CaaQuestion } from '../../core/contract/validation.ts';

@@ -1,6 +1,6 @@
 // Whether a domain vouches for a mail: DKIM signatures (RFC 6376, RFC 8301, RFC 8463).
 // Invariant: a signature counts only if it is of exactly the domain that is asked about, and covers the
-// whole body, its sender and its subject. Never here: what the mail says.
+// whole body, its sender and its subject.
 
 import { createHash, createPublicKey, type KeyObject, verify } from 'node:crypto';
 import { quoted } from './failure.ts';

@@ -1,6 +1,6 @@
 // The dns-01 challenge (RFC 8555 §8.4). Invariant: control is shown by one TXT record, among
 // however many, that equals the digest of the key authorization; a name and its wildcard share one
-// owner name, so several clients' values side by side are normal. Never here: DNS transport.
+// owner name, so several clients' values side by side are normal.
 
 import { createHash } from 'node:crypto';
 import type { ValidationRequest } from '../../core/contract/validation.ts';

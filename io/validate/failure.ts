@@ -1,5 +1,5 @@
 // How a probe says no, and how foreign text gets into that sentence. Invariant: what leaves
-// `cleaned` is one line, bounded, without control characters. Never here: deciding what failed.
+// `cleaned` is one line, bounded, without control characters.
 
 import type { ValidationFailure } from '../../core/contract/validation.ts';
 import { printable } from '../printable.ts';

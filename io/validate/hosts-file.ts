@@ -1,6 +1,6 @@
 // The system's static host table (hosts(5)), which private networks lean on. Invariant: an answer
 // reflects the file as it is now: its stamp is looked at on every question, and it is read again
-// when the stamp has changed. Never here: DNS.
+// when the stamp has changed.
 
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { canonicalIp } from '../../core/contract/ip-address.ts';

@@ -1,6 +1,5 @@
 // The body of an HTTP/1.1 answer (RFC 9112 §6, §7.1): counted, chunked, or up to the end of the
 // connection. Invariant: never keeps more than its limit; whoever sends more is cut off there.
-// Never here: headers, sockets.
 
 import { failed } from './failure.ts';
 

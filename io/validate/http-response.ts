@@ -1,7 +1,6 @@
 // Reads one HTTP/1.1 answer as it arrives (RFC 9112): interim answers skipped, head, body.
 // Invariant: memory is bounded by the two limits whatever is sent; anything but a well-formed
 // answer is a ProbeFailure. Lines may end in a bare LF, which §2.2 allows and small servers send.
-// Never here: sockets, what the answer means.
 
 import { failed, quoted } from './failure.ts';
 import {

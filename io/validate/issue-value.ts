@@ -1,6 +1,6 @@
 // The value that says who may issue: of CAA properties (RFC 8659 §4.2, RFC 8657), and of the TXT
 // record of dns-persist-01. Invariant: what the grammar does not allow is no value, but for the
-// semicolon that real zones end their lists with. Never here: what a parameter means.
+// semicolon that real zones end their lists with.
 
 import { accountIdIn } from '../../core/acme/account-url.ts';
 import { trimBlanks } from './blanks.ts';

@@ -1,5 +1,5 @@
 // Hands mails to the mail server of the operator. Invariant: a password goes in clear to this machine
-// alone; nothing in a mail names a file or a URL that is read. Never here: what mails say.
+// alone; nothing in a mail names a file or a URL that is read.
 
 import type { SendMailOptions, Transporter } from 'nodemailer';
 import { isLoopbackHost } from './own-addresses.ts';

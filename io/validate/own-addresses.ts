@@ -1,6 +1,5 @@
 // The addresses under which other machines of the network know this one.
 // Invariant: none is of loopback or of one link, nor of a bridge to the machine's own containers.
-// Never here: what names lead to them, but for localhost.
 
 import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
 

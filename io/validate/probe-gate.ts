@@ -1,6 +1,6 @@
 // How many attempts run at once, and who is next: first come, first served. Invariant: at most
 // `concurrent` hold a place and at most `queued` wait; nobody waits longer than they said they
-// would. Never here: what is done in the place.
+// would.
 
 /** `entered`: the caller holds a place and must leave it. The others hold nothing. */
 export type Admission = 'entered' | 'full' | 'late' | 'closed';

@@ -3,7 +3,7 @@
 // names are always absolute: no search list ever turns one name into another.
 // Without configured servers the system's are used (/etc/resolv.conf), and its hosts file comes
 // first for addresses. Not getaddrinfo: that applies search lists, cannot be cancelled and blocks
-// threads the rest of the process needs. Never here: what the records mean.
+// threads the rest of the process needs.
 
 import { promises as dns } from 'node:dns';
 import { canonicalIp } from '../../core/contract/ip-address.ts';

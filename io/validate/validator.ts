@@ -1,7 +1,6 @@
 // The validator: proves control of identifiers over the network (RFC 8555 §8, RFC 8737, RFC 8738)
 // and asks CAA for permission (RFC 8659). Invariant: every request ends in a ValidationResult
 // within its overall time; nothing is thrown, and at most `concurrent` attempts run at once.
-// Never here: protocols, which live in one file each.
 
 import { readIdentifier } from '../../core/contract/identifier.ts';
 import { canonicalIp } from '../../core/contract/ip-address.ts';

@@ -1,5 +1,4 @@
 // What operators can ask about certificates. Invariant: whether it makes sense, the core says.
-// Never here: revocation lists, which are the CA's.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { isWithin } from '../../core/contract/role.ts';

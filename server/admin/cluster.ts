@@ -1,5 +1,5 @@
 // What operators can ask about the cluster: how it stands, who this node is, who belongs to it.
-// Invariant: whoever asks one node hears of all. Never here: what nodes ask of each other.
+// Invariant: whoever asks one node hears of all.
 
 import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';

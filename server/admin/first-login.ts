@@ -1,6 +1,6 @@
 // The one-time link by which whoever starts a new server becomes its first administrator, in a browser.
 // Invariant: it works once, for an hour, in the process that has printed it, and only while there is
-// no operator (the core sees to that). Never here: printing it.
+// no operator (the core sees to that).
 
 import { hash, randomBytes } from 'node:crypto';
 

@@ -1,7 +1,6 @@
 // How the command line of this host shows that it may do everything: it can read the key of the CA.
 // What it sends is a MAC over the very request, under a key derived from that one.
 // Invariant: whoever gets hold of a proof can repeat that request for a short time, and nothing else.
-// Never here: which callers are on this host.
 
 import { createHmac, hash, timingSafeEqual } from 'node:crypto';
 

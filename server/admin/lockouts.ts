@@ -3,7 +3,7 @@
 // in which he is needed. Nor would it protect him, since nobody guesses 256 random bits. But each wrong
 // token has all nodes asked whether they know it, and that is what a lockout ends.
 // Invariant: it counts on this node and in this process only, and for a bounded number of ids, the
-// longest known going first. Never here: whether a token is right.
+// longest known going first.
 
 export interface LockoutSettings {
   readonly maxFailures: number;

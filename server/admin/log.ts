@@ -1,6 +1,6 @@
 // What operators can ask about the issuance log: which certificates this node has, and which stand where.
 // The log itself is for everybody (server/issuance-log/pages.ts); names of hosts are not.
-// Invariant: an answer is some hundred certificates at most. Never here: judging the log.
+// Invariant: an answer is some hundred certificates at most.
 
 import { FORMAT } from '../../core/issuance-log/format.ts';
 import { serialOf } from '../../core/issuance-log/rows.ts';

@@ -1,6 +1,5 @@
 // The description of everything that operators can ask, as OpenAPI 3.1 has it, for programs that make
 // clients or pages of it. Invariant: made from the table of routes and from nothing else.
-// Never here: a particular route.
 
 import { json } from './answer.ts';
 import { type Route, route } from './route.ts';

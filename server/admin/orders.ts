@@ -1,5 +1,5 @@
 // What operators can ask about orders: what clients wanted lately, and why they did not get it.
-// Invariant: it only looks. Never here: certificates.
+// Invariant: it only looks.
 
 import { findOrders, showOrder } from '../records/orders.ts';
 import { type Route, route } from './route.ts';

@@ -1,6 +1,5 @@
 // A row of the table of what operators can ask (routes.ts), and what its handler gets.
 // Invariant: a handler runs only for a caller whose role allows it, with values of the row's shapes.
-// Never here: who the caller is and how that was proven.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { mayAct, type Role } from '../../core/contract/role.ts';

@@ -1,6 +1,6 @@
 // Everything that operators can ask of the admin listener, in one table: who may, how, and what it
 // does. The documentation, the tests of roles and the listener itself are made from it.
-// Invariant: no two rows answer the same request. Never here: rows; each subject has a file of them.
+// Invariant: no two rows answer the same request.
 
 import { ACCOUNT_ROUTES } from './accounts.ts';
 import { AUDIT_ROUTES } from './audit.ts';

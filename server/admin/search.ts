@@ -1,6 +1,6 @@
 // What all searches of operators send and get alike: how long a page may be and where it begins, dates,
 // and the answer when the database has none.
-// Invariant: a value that is left empty, as forms send it, is none. Never here: what is searched.
+// Invariant: a value that is left empty, as forms send it, is none.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { refusal } from '../../core/step/command-answer.ts';

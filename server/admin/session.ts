@@ -3,7 +3,6 @@
 // keep or to replicate anything while somebody looks at a page.
 // Invariant: a cookie says when it was last used and is replaced by use, so an old copy of it goes
 // idle by itself. Whether the operator is still one, the records say at every request.
-// Never here: HTTP, records.
 
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { OperatorProof } from '../../core/contract/operator-command.ts';

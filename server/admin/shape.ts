@@ -1,6 +1,6 @@
 // The shape of a body or a query, as data: what is sent is read by it, and the documentation shows it.
 // Invariant: what comes out has the type that the shape says, and no member that it does not name;
-// every refusal says what to send. Never here: whether a value makes sense.
+// every refusal says what to send.
 
 interface Common {
   /** One sentence, for the documentation. */

@@ -1,6 +1,6 @@
 // The token of an operator: what he, his scripts and his browser show to be him.
 // Invariant: a token is 256 random bits, so a hash of it can be stored without salt or stretching,
-// and no place keeps more than that hash. Never here: who has which.
+// and no place keeps more than that hash.
 
 import { hash, randomBytes } from 'node:crypto';
 import type { OperatorProof } from '../../core/contract/operator-command.ts';

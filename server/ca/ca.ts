@@ -1,6 +1,5 @@
 // One certificate authority, opened: it issues leaves, signs revocation lists and derives secrets.
 // Invariant: nothing it does after opening needs a file, a clock or the network.
-// Never here: ACME, storage of what was issued.
 
 import { hash } from 'node:crypto';
 import type { IssueRequest, IssueResult } from '../../core/contract/issuance.ts';

@@ -1,5 +1,5 @@
 // What an operator configures of one CA, and what goes wrong with its files.
-// Invariant: every CaError names the file and the fix. Never here: parsing of the configuration.
+// Invariant: every CaError names the file and the fix.
 
 import { dirname, join } from 'node:path';
 import { OperatorError } from '../../io/operator-error.ts';

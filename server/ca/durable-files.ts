@@ -1,7 +1,6 @@
 // Sets of files that appear together or not at all: each is written beside its place as
 // `NAME.new`, synced, and the names are then switched one after the other, the deciding one last.
 // Invariant: no file is ever seen half written, and one that exists is replaced by `replaceFile` only.
-// Never here: what the files hold.
 
 import {
   chownSync,

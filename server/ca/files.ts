@@ -1,6 +1,6 @@
 // Opening the files of a CA: loaded and checked, or made on the first start.
 // Invariant: what an interrupted start leaves is completed, reused or refused, never taken for
-// another CA's. Never here: issuing.
+// another CA's.
 
 import { makeIssuer } from '../x509/issuer.ts';
 import type { CaKey } from '../x509/keys.ts';

@@ -1,6 +1,6 @@
 // Issuing one leaf: request in, linted certificate out.
 // Invariant: the to-be-signed part depends on nothing but the request, the CSR, the issuer and the
-// policy; no clock, no randomness. Never here: who may ask, where certificates are kept.
+// policy; no clock, no randomness.
 
 import { isDevice } from '../../core/contract/device.ts';
 import { csrNamesMistake } from '../../core/contract/identifier.ts';

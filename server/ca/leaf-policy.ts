@@ -1,6 +1,6 @@
 // What a leaf is to have beyond names and key: what the CA gives everybody, or what the terms of the
 // order's profile say. Invariant: terms win over the configuration wherever both speak, since all
-// nodes have the same terms for an order. Never here: encoding, periods.
+// nodes have the same terms for an order.
 
 import { isDevice, partsOf } from '../../core/contract/device.ts';
 import type { Identifier } from '../../core/contract/identifier.ts';

@@ -2,7 +2,6 @@
 // above it, of which one has to be the same.
 // Invariant: a renewed certificate, a new intermediate under the same root and a new root above the
 // same intermediate are the same CA; what shares no key with it is another one.
-// Never here: where it is kept what a CA was.
 
 import { hash } from 'node:crypto';
 import { toBase64Url } from '../../core/lib/bytes.ts';

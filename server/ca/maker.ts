@@ -1,6 +1,6 @@
 // The first start of a CA: a root, an issuing intermediate, and their four files.
 // Invariant: the certificate file gets its name last, so a CA is there entirely or not. A root that
-// is already there is used. Never here: opening what exists.
+// is already there is used.
 
 import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
 import { toPem } from '../../io/files/pem.ts';

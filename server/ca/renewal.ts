@@ -1,7 +1,7 @@
 // What an operator signs with the key of the root: the next issuing certificate, for the same key or a
 // new one, and the next revocation list. The key of the root is needed for this moment only, and never
 // by a running server.
-// Invariant: what is signed here, succession.ts takes. Never here: how it gets to the nodes.
+// Invariant: what is signed here, succession.ts takes.
 
 import { toHex } from '../../core/lib/bytes.ts';
 import { CLOCK_GRACE_MS } from '../../core/lib/time.ts';

@@ -3,7 +3,7 @@
 // ones and nothing has to be kept, replicated or renewed. They end with their week; nobody can revoke
 // them (id-pkix-ocsp-nocheck), and a stolen one is soon worth nothing.
 // A CA whose certificates allow no responder below it signs by itself.
-// Invariant: an answer ends before the certificate of who signed it. Never here: what is answered.
+// Invariant: an answer ends before the certificate of who signed it.
 
 import { createHmac } from 'node:crypto';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';

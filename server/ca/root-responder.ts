@@ -1,7 +1,6 @@
 // OCSP about issuing certificates, where the key of the root is at hand. The root signs a responder for
 // each week, as every CA does (responder.ts), and that one the answers.
 // Invariant: the key of the root is read when it signs a responder, and nothing keeps it.
-// Never here: certificates of clients.
 
 import { equalBytes } from '../../core/lib/bytes.ts';
 import { fromPem } from '../../io/files/pem.ts';

@@ -2,7 +2,7 @@
 // certificate for the same key takes the place of the old one, be it that of the root. A new key makes an heir: a CA of its own,
 // with its own lists, below the same root; the first key stays, since the secrets of a cluster hang on
 // it and lists for older certificates are signed with it.
-// Invariant: nothing counts that the certificate above has not signed. Never here: where it is kept.
+// Invariant: nothing counts that the certificate above has not signed.
 
 import { hash } from 'node:crypto';
 import { fromBase64Url, toBase64Url, toHex, toUtf8 } from '../../core/lib/bytes.ts';

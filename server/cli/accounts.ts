@@ -1,6 +1,6 @@
 // `akamu account list|show`, `akamu order list|show`, `akamu eab create|list`: who orders, what, and with
 // which key they came in.
-// Invariant: the secret of a key is printed once, when it is made. Never here: what finds them.
+// Invariant: the secret of a key is printed once, when it is made.
 
 import type { AccountDetails, AccountItem } from '../records/accounts.ts';
 import type { BindingItem } from '../records/bindings.ts';

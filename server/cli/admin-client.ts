@@ -1,6 +1,5 @@
 // Asking the running server of this host, through the admin listener its configuration names.
 // Invariant: one bounded call; whatever goes wrong is a failure that names the fix.
-// Never here: what is asked.
 
 import { request } from 'node:http';
 import { type RequestOptions, request as requestTls } from 'node:https';

@@ -1,6 +1,6 @@
 // `akamu ca renew` and `akamu ca root-list`: what needs the key of the root, signed here and handed to
 // the running server, which tells all other nodes.
-// Invariant: the key of the root never leaves this process. Never here: certificates of clients.
+// Invariant: the key of the root never leaves this process.
 
 import { randomBytes } from 'node:crypto';
 import { equalBytes } from '../../core/lib/bytes.ts';

@@ -2,7 +2,7 @@
 // command; `--` ends them. Not util.parseArgs, which knows neither commands nor ids that begin with a
 // dash.
 // Invariant: pure; every argument is accounted for, and a mistake names the argument, the nearest
-// right one, and the help to read. Never here: running anything, writing anything.
+// right one, and the help to read.
 
 import { nearest } from '../../core/lib/suggest.ts';
 import { quote } from '../../io/config/error.ts';

@@ -1,7 +1,6 @@
 // What a command of `akamu` is. The table of them is commands.ts; the parser, the help and the
 // dispatcher read the table and nothing else.
 // Invariant: a handler talks to the outside only through its `World`, and answers an exit code.
-// Never here: a particular command.
 
 import type { Config, LoadResult } from '../../io/config/index.ts';
 import type { Log } from '../../io/log.ts';

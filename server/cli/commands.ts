@@ -1,7 +1,6 @@
 // Every command of `akamu`, with its options and its handler.
 // Invariant: no two commands have the same words, and none is the beginning of another's.
 // An option means the same wherever it stands, since it may come before its command.
-// Never here: code.
 
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
 import { deactivateAccount, revokeCertificate, revokeKey } from './ca-commands.ts';

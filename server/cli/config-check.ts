@@ -1,6 +1,6 @@
 // `akamu config check`: says whether the server would take a configuration, and what is wrong.
 // Invariant: it reads what `akamu serve` reads and changes nothing; no secret is printed; warnings
-// change neither the exit code nor the last line. Never here: what a mistake is.
+// change neither the exit code nor the last line.
 
 import {
   type Config,

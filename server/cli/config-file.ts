@@ -1,6 +1,6 @@
 // Writing a configuration file that an operator is to start a server with.
 // Invariant: a file that exists is not touched without --force, and even then it is either the old
-// one or the new one, never half of one. Never here: what the file says.
+// one or the new one, never half of one.
 
 import { accessSync, constants, existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';

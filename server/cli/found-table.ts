@@ -1,5 +1,5 @@
 // The commands that search, show and revoke many: `akamu cert`, `account`, `order`, `eab`, `stats`.
-// Invariant: as for commands.ts, of which this is a part. Never here: code.
+// Invariant: as for commands.ts, of which this is a part.
 
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
 import { ACCOUNT_STATES, CERTIFICATE_STATES } from '../records/states.ts';

@@ -1,5 +1,5 @@
 // How commands fetch and show what operators search: page after page, as a table of 80 columns.
-// Invariant: no more is fetched than is shown. Never here: what is searched.
+// Invariant: no more is fetched than is shown.
 
 import { AdminFailure, type AskedServer, askAdmin } from './admin-client.ts';
 import { EXIT, type ExitCode, type OptionValues, textOption, type World } from './command.ts';

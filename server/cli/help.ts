@@ -1,5 +1,5 @@
 // The help of every level, made from the table of commands.
-// Invariant: what the parser takes is what the help shows. Never here: a particular command.
+// Invariant: what the parser takes is what the help shows.
 
 import type { Command, Option } from './command.ts';
 import { commandOf, following, GLOBAL_OPTIONS } from './command-line.ts';

@@ -1,5 +1,5 @@
 // What a command shows the server of its own host: that it can read the key of the CA.
-// Invariant: the key is read and never sent. Never here: what is asked.
+// Invariant: the key is read and never sent.
 
 import type { Config } from '../../io/config/index.ts';
 import { readPrivateKey } from '../../io/files/credentials.ts';

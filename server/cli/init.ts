@@ -1,6 +1,5 @@
 // `akamu init`: writes a configuration file, a short one from a few answers or the whole of it.
-// Invariant: nothing is asked where nobody can answer. Never here: what the file says
-// (io/config/starter.ts, io/config/example.ts), how it is written, what is asked (questions.ts).
+// Invariant: nothing is asked where nobody can answer.
 
 import { dirname, resolve } from 'node:path';
 import { subjectOf } from '../../io/config/ca-names.ts';

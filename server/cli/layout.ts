@@ -1,6 +1,6 @@
 // How commands set what they write: lines of at most 80 columns, lists of names with what they mean,
 // and a little colour where somebody looks at a terminal.
-// Invariant: a line is longer only when one word is. Never here: what is said.
+// Invariant: a line is longer only when one word is.
 
 /** What every terminal shows, and every mail and ticket into which it is pasted. */
 export const WIDTH = 80;

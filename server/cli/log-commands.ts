@@ -1,4 +1,4 @@
-// The commands about the issuance log: rows of the table in commands.ts. Never here: code.
+// The commands about the issuance log: rows of the table in commands.ts.
 
 import { type Command, later } from './command.ts';
 import { HERE_OPTIONS, SERVER_CONFIG } from './options.ts';

@@ -1,7 +1,6 @@
 // `akamu mail-reply`: what a mail server runs for each answer to a mail of this CA (RFC 8823).
 // Invariant: its exit code says whether the mail server is to try again, and nothing else: a mail that
 // proves nothing gets no complaint, which would go to whoever is named as its sender.
-// Never here: what becomes of the answer.
 
 import { FileError, readFileBytes } from '../../io/files/operator-file.ts';
 import { askAdmin } from './admin-client.ts';

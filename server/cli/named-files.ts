@@ -1,7 +1,7 @@
 // What is wrong with the files that a configuration names, for those who ask before a start: each is
 // read as the server would read it.
 // Invariant: nothing is made, renamed or connected to. A file that is not there, or not for this user,
-// is no mistake here: the server may run elsewhere, or as somebody else. Never here: the start itself.
+// is no mistake here: the server may run elsewhere, or as somebody else.
 
 import { existsSync } from 'node:fs';
 import { ATTESTATION_FORMATS } from '../../core/contract/attestation.ts';

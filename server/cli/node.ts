@@ -1,6 +1,5 @@
 // `akamu node …`: what a node of a cluster is called and known by, and who is let in or out.
 // Invariant: only `identity` works on a server that is down, and it changes nothing then.
-// Never here: the cluster's rules.
 
 import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import type { Config } from '../../io/config/index.ts';

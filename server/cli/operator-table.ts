@@ -1,5 +1,5 @@
 // The commands for operators and what they did: `akamu operator …`.
-// Invariant: as for commands.ts, of which this is a part. Never here: code.
+// Invariant: as for commands.ts, of which this is a part.
 
 import { ROLES } from '../../core/contract/role.ts';
 import { showAudit, verifyAudit } from './audit.ts';

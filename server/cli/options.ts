@@ -1,5 +1,4 @@
 // Options that many commands of `akamu` share, so that each means the same everywhere.
-// Never here: options of a single command, code.
 
 import type { Option } from './command.ts';
 

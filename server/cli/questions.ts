@@ -1,6 +1,6 @@
 // What `akamu init` asks, with the answers that it proposes.
 // Invariant: what is proposed passes its own check, and an answer that cannot work is refused with
-// the reason. Never here: who is asked, the file that comes of it.
+// the reason.
 
 import { readDnsName, readIpAddress } from '../../core/contract/identifier.ts';
 import { parseNetwork } from '../../core/contract/ip-network.ts';

@@ -1,6 +1,6 @@
 // Runs a command line: parse, dispatch, exit code.
 // Invariant: it never throws and never exits by itself; whatever happens ends in an exit code and,
-// unless all is well, in a line that says why. Never here: what a command does.
+// unless all is well, in a line that says why.
 
 import { readFileSync } from 'node:fs';
 import { accountOf } from '../../io/operator-error.ts';

@@ -1,7 +1,7 @@
 // Completion scripts for the shells that people have: which words are called so far, and what can
 // come there. All three walk the line in the same way: an option that takes a value takes the next
 // word, every other option is passed over, the rest are the words of the command.
-// Invariant: what comes from the table of commands stands in quotes. Never here: the table.
+// Invariant: what comes from the table of commands stands in quotes.
 
 import type { Option } from './command.ts';
 

@@ -1,5 +1,4 @@
 // `akamu sim`: hands everything to the simulator. Invariant: its exit code is the command's.
-// Never here: its options.
 
 import type { ExitCode, OptionValues, World } from './command.ts';
 

@@ -1,5 +1,5 @@
 // `akamu serve`: reads the configuration, opens the log, hands over to the server.
-// Invariant: nothing starts with a configuration that has a mistake. Never here: the server.
+// Invariant: nothing starts with a configuration that has a mistake.
 
 import {
   type LoadedConfig,

@@ -1,7 +1,6 @@
 // Questions to whoever sits at the terminal.
 // Invariant: nothing waits for an answer where nobody can give one; and a question takes its line and no
 // more, so that what was pasted with it is there for the next question, or for the shell.
-// Never here: what is asked.
 
 import { isatty, ReadStream } from 'node:tty';
 import { printable } from '../../io/printable.ts';

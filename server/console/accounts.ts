@@ -1,5 +1,5 @@
 // Pages about accounts, orders and the keys with which accounts are opened.
-// Invariant: contacts and what a host has answered to a validation stay text. Never here: searching.
+// Invariant: contacts and what a host has answered to a validation stay text.
 
 import type { AccountDetails, AccountItem } from '../records/accounts.ts';
 import type { BindingItem } from '../records/bindings.ts';

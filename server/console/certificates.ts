@@ -1,5 +1,5 @@
 // Pages about certificates: the search with what it finds, and a single one, which can be revoked.
-// Invariant: a name of a certificate is text, whatever it holds. Never here: searching.
+// Invariant: a name of a certificate is text, whatever it holds.
 
 import { SERVER } from '../../core/acme/own-certificate.ts';
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';

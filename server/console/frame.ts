@@ -1,5 +1,5 @@
 // What stands around every page for operators, and the small parts that pages share.
-// Invariant: whatever was sent by clients or typed by operators is text here. Never here: a page.
+// Invariant: whatever was sent by clients or typed by operators is text here.
 
 import { assert } from '../../core/lib/assert.ts';
 import { DAY_MS } from '../../core/lib/time.ts';

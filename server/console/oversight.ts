@@ -1,5 +1,5 @@
 // Pages about what was done and by whom: the audit log, recalls while they go on, and the operators.
-// Invariant: a line of the audit log is text, whoever caused it. Never here: searching.
+// Invariant: a line of the audit log is text, whoever caused it.
 
 import { ROLES } from '../../core/contract/role.ts';
 import { withReasonName } from '../../core/object/revocation-reason.ts';

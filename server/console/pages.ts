@@ -1,6 +1,6 @@
 // Every page for operators: its address, of which answers it is made, and what makes it of them. The
 // answers are those of server/admin/routes.ts, for the role of whoever looks.
-// Invariant: a page shows nothing that its viewer could not ask for. Never here: HTTP.
+// Invariant: a page shows nothing that its viewer could not ask for.
 
 import type { LogStatus, NoLog } from '../admin/log.ts';
 import type { AccountDetails, AccountItem } from '../records/accounts.ts';

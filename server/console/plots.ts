@@ -1,6 +1,5 @@
 // Bars over time, as SVG that needs no script: each bar is a link to what it counts.
 // Invariant: widths are shares and heights are pixels, so that texts keep their size on any screen.
-// Never here: where the figures come from.
 
 import { type Html, html } from '../welcome/html.ts';
 

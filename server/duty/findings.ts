@@ -1,7 +1,6 @@
 // What operators should hear of: certificates that end and were not renewed, CAs that end, members that
 // are away, an issuance log that stands still, disks that fill.
 // Invariant: names that clients chose stand in lines of their own and never in a title.
-// Never here: who is told, and whether he was told before.
 
 import type { LogStanding } from '../../core/issuance-log/status.ts';
 import { DAY_MS } from '../../core/lib/time.ts';

@@ -1,6 +1,5 @@
 // What operators get: one message for everything that is new, over each way that is configured.
-// Invariant: text that others chose can change no header, no recipient and no markup. Never here:
-// what is new.
+// Invariant: text that others chose can change no header, no recipient and no markup.
 
 import { hash } from 'node:crypto';
 import type { NoticesConfig } from '../../io/config/setting/config.ts';

@@ -1,7 +1,7 @@
 // Tells operators what they should hear of, once for the whole cluster: over each way whatever it has not
 // yet taken. There is no queue: what is still the case is found again, and told then.
 // Invariant: something counts as told only once a receiver has taken it. A node that dies in between
-// leaves it to the next one, which tells it again. Never here: what there is to tell.
+// leaves it to the next one, which tells it again.
 
 import { toldIn } from '../../core/cluster/notices.ts';
 import { LIMITS } from '../../core/contract/limits.ts';

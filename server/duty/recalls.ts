@@ -1,8 +1,7 @@
 // Goes through the certificates that are under recall: notes which of them were replaced, and revokes those
 // whose time has come (core/acme/recall.ts). Of a recall that was ended it finishes the end, if the node
 // that was asked for it has died.
-// Invariant: a certificate is revoked only if its own record says so at that moment. Never here: who
-// recalls.
+// Invariant: a certificate is revoked only if its own record says so at that moment.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { recallOf } from '../../core/acme/recall.ts';

@@ -1,7 +1,6 @@
 // How much room the database of this node has: measured for dashboards, and said before it is gone.
 // A full disk stops a node, and a cluster's nodes fill at the same pace.
-// Invariant: one line when room gets short, one when there is enough again. Never here: databases on
-// servers, whose disks are theirs.
+// Invariant: one line when room gets short, one when there is enough again.
 
 import { statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';

@@ -1,6 +1,6 @@
 // What the machine says of itself, as far as help for newcomers and first guesses need it.
 // Invariant: nothing here decides what a server does; whoever asks may be told otherwise by the
-// operator. Never here: the network beyond this machine.
+// operator.
 
 import { spawnSync } from 'node:child_process';
 import { hostname, type NetworkInterfaceInfo } from 'node:os';

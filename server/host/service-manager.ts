@@ -2,7 +2,7 @@
 // stops, and is alive. Node.js has no datagrams on Unix sockets, so systemd's own `systemd-notify`
 // sends them: a process of some milliseconds, twice in the time of a watchdog.
 // Invariant: messages arrive in the order in which they are told; a failure to tell one is logged once
-// and stops nobody. Never here: when to tell what.
+// and stops nobody.
 
 import { execFile } from 'node:child_process';
 import type { Log } from '../../io/log.ts';

@@ -1,6 +1,6 @@
 // Signals to the server, from its first moment to its last. PID 1 of a container gets only those that
 // somebody listens for: the kernel drops all others, and the container is killed after ten seconds.
-// Invariant: no signal is lost once this was called. Never here: what a stop or a reload does.
+// Invariant: no signal is lost once this was called.
 
 export interface Signals {
   onStop: (signal: string) => void;

@@ -1,5 +1,5 @@
 // The paths of the admin listener that peers and operators call: which caller is which.
-// Invariant: every request gets one answer, also when answering it fails. Never here: the answers.
+// Invariant: every request gets one answer, also when answering it fails.
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { WebResponse } from '../../core/contract/effect.ts';

@@ -1,7 +1,7 @@
 // TLS of the admin listener, for operators on other hosts: a certificate that the CA issues to this
 // server for all names and addresses by which it can be called.
 // Invariant: it is issued when somebody first wants it, and a CA whose certificates TLS cannot use
-// takes nothing from the rest. Never here: who a client certificate belongs to.
+// takes nothing from the rest.
 
 import type { Server, ServerOptions } from 'node:https';
 import { createServer, type Server as TlsServer } from 'node:tls';

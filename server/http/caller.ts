@@ -1,7 +1,7 @@
 // Where a request to the admin listener comes from: this very host or another one, a program or a
 // page in a browser, and whose page.
 // Invariant: a connection from another host never counts as local, and what another web site has a
-// browser send is forged, whatever cookies come along. Never here: who the caller is.
+// browser send is forged, whatever cookies come along.
 
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';

@@ -2,7 +2,6 @@
 // one that begins with what TLS servers use to choose a certificate (draft-ietf-tls-trust-anchor-ids,
 // Certificate Properties): of certificates out of the log, the id of their CA.
 // Invariant: clients that do not ask for it, and all other certificates, get plain PEM.
-// Never here: which certificates a chain has.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { uint, vector } from '../../core/issuance-log/presentation.ts';

@@ -1,7 +1,6 @@
 // From which address a client comes, where rules are about that: the one of its connection, or what a
 // trusted proxy says of it (X-Forwarded-For, of which each proxy writes the last entry).
 // Invariant: nobody can choose the address that he counts as, but who speaks through a trusted proxy.
-// Never here: what follows from it.
 
 import type { IncomingMessage } from 'node:http';
 import { bytesToIp, ipToBytes } from '../../core/contract/ip-address.ts';

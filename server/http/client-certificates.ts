@@ -1,7 +1,6 @@
 // Client certificates on the ACME listener ([tls.client_auth]): which CAs they must chain to, and who is
 // let in. Invariant: a connection that is refused never reaches the HTTP server; one that shows a
-// certificate nobody vouches for is refused even where none is needed. Never here: operators, whose
-// certificates the admin listener knows one by one.
+// certificate nobody vouches for is refused even where none is needed.
 
 import type { Server } from 'node:http';
 import type { ServerOptions } from 'node:https';

@@ -1,4 +1,4 @@
-// The bounds of the HTTP edge, on real sockets. Never here: what any path means.
+// The bounds of the HTTP edge, on real sockets.
 
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';

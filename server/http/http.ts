@@ -1,6 +1,6 @@
 // The HTTP edge: bytes in, a WebRequest out; a WebResponse in, bytes out. Bodies are capped while
 // they arrive, slow and idle connections are closed, and a client that goes away is forgotten.
-// Invariant: nothing of a body beyond the cap is kept. Never here: what any path means.
+// Invariant: nothing of a body beyond the cap is kept.
 
 import {
   createServer as createPlainServer,

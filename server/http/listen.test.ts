@@ -1,5 +1,4 @@
-// The contract of listening and draining, on real sockets in a temporary directory. Never here:
-// what requests mean.
+// The contract of listening and draining, on real sockets in a temporary directory.
 
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';

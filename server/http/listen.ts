@@ -1,6 +1,6 @@
 // Opening and closing listening sockets: TCP or Unix, with errors an operator can act on.
 // Invariant: a Unix socket is private to its owner and group, and a stale one is replaced only
-// when nobody answers on it; a file of any other kind is never touched. Never here: requests.
+// when nobody answers on it; a file of any other kind is never touched.
 
 import { chmodSync, lstatSync, unlinkSync } from 'node:fs';
 import type { Server, ServerResponse } from 'node:http';

@@ -1,4 +1,4 @@
-// What is counted of the core's inputs and effects. Never here: the metrics themselves.
+// What is counted of the core's inputs and effects.
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';

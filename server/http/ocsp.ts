@@ -1,7 +1,6 @@
 // OCSP over HTTP (RFC 6960 appendix A, RFC 5019 §5, §6): by POST, or by GET with the request in the path,
 // which caches can keep.
-// Invariant: whatever is sent is answered with an OCSP response, and never kept. Never here: what the
-// answer says.
+// Invariant: whatever is sent is answered with an OCSP response, and never kept.
 
 import { hash } from 'node:crypto';
 import type { IncomingMessage, RequestListener } from 'node:http';

@@ -1,7 +1,6 @@
 // Requests of operators to the admin listener: who asks, whether he may, what he has sent; then the
 // handler of the row in server/admin/routes.ts.
 // Invariant: no handler runs for somebody whose role does not allow it; every refusal says what to do.
-// Never here: what any of it does.
 
 import type { IncomingMessage } from 'node:http';
 import type { WebResponse } from '../../core/contract/effect.ts';

@@ -1,6 +1,6 @@
 // What happens when a server runs out of connections or of file descriptors: idle ones are closed, and
 // the log says so. Without it the kernel turns clients away, and nobody here ever hears of them.
-// Invariant: a connection that waits for an answer is never closed. Never here: the bounds themselves.
+// Invariant: a connection that waits for an answer is never closed.
 
 import { close, open } from 'node:fs';
 import type { Server } from 'node:http';

@@ -2,7 +2,7 @@
 // So other nodes go on calling the admin listener in clear, with messages that are sealed themselves,
 // and operators call https:// at the same address.
 // Invariant: a connection belongs to the HTTP server either way, with its limits and its closing; one
-// that says nothing is not kept. Never here: certificates.
+// that says nothing is not kept.
 
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';

@@ -1,7 +1,7 @@
 // TLS of the ACME listener: with the operator's files, or with a certificate that this CA issues to
 // itself. Both are looked at every minute, and taken anew while the server runs.
 // Invariant: the listener keeps its last good certificate until there is a better one, and says of
-// what it has why clients will refuse it. Never here: how a certificate is issued.
+// what it has why clients will refuse it.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { ServerOptions, Server as TlsServer } from 'node:https';

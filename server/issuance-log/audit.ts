@@ -5,7 +5,6 @@
 // every entry is as it was when the log's key signed, and all that was seen before is still there.
 //
 // Invariant: only the anchor is trusted. Memory is that of some tiles, however long the log is.
-// Never here: which certificates should be in it, files, HTTP.
 
 import { readEntry } from '../../core/issuance-log/entry.ts';
 import { FORMAT } from '../../core/issuance-log/format.ts';

@@ -1,7 +1,7 @@
 // The small file beside the log's key that says how often this node has voted: see
 // core/issuance-log/beside-key.ts. Behind that it names the log, so that a mistake in the configuration takes no
 // votes for those on another one.
-// Invariant: a write is whole and durable, or the text before it stays. Never here: what it means.
+// Invariant: a write is whole and durable, or the text before it stays.
 
 import {
   closeSync,

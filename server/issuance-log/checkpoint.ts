@@ -1,5 +1,5 @@
 // Checkpoints (c2sp.org/tlog-checkpoint): which log, how many entries, and the hash over all of them.
-// Invariant: a checkpoint has one text. Never here: signatures.
+// Invariant: a checkpoint has one text.
 
 import { isHash } from '../../core/issuance-log/tree-hash.ts';
 import { fromBase64, toBase64 } from '../../core/lib/bytes.ts';

@@ -1,6 +1,5 @@
 // What can be wrong with a log that an auditor reads, and what to do then.
 // Invariant: every fault is one of these, so a program that runs the auditor can tell them apart.
-// Never here: finding them.
 
 import { OperatorError } from '../../io/operator-error.ts';
 

@@ -1,6 +1,6 @@
 // What the system refuses in the folder of the log's key: a right that is missing, a disk that is full or
 // mounted read-only. It stops the log alone, and may be mended while the server runs.
-// Invariant: what is wrong with the contents of a file is another error. Never here: what to do then.
+// Invariant: what is wrong with the contents of a file is another error.
 
 import { OperatorError } from '../../io/operator-error.ts';
 

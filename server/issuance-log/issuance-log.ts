@@ -1,6 +1,5 @@
 // The log of a node, opened: its names, its certificate, and the signatures that it is asked for.
 // Invariant: what it signs is a function of the order and the key, so nodes of one cluster sign alike.
-// Never here: what is in the log, files, who may ask.
 
 import { hash } from 'node:crypto';
 import type { LogOrder, LogPolicy, SignedLog } from '../../core/contract/log.ts';

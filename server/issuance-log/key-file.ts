@@ -1,7 +1,6 @@
 // The file with the log's key, beside the key of the CA: the key in PEM, and above it the node that has
 // made it, which votes on the first entries. All nodes of a cluster have the same file.
 // Invariant: a key is made once for a cluster, and one that is there is never replaced.
-// Never here: what the key signs.
 
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';

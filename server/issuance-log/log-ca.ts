@@ -2,7 +2,7 @@
 // log, and the next one, which has the proof that it is, with the certificate. Its lists of revoked
 // certificates are signed with the key of the log.
 // Invariant: entry and certificate are functions of the order, so nodes that issue for one order make
-// the same. Never here: the log itself.
+// the same.
 
 import type { IssueAnswer, IssueRequest, LogProof } from '../../core/contract/issuance.ts';
 import { LOG_CA } from '../../core/contract/log.ts';

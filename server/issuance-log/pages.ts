@@ -1,7 +1,7 @@
 // What the log answers below /ca/log/ (c2sp.org/mtc-tlog, Serving Issuance Logs): the certificate of its
 // CA, and of log 1 the checkpoint, tiles and entries. Every node answers from its own database.
 // Invariant: nothing beyond the signed checkpoint is shown, and one answer costs a few rows, whatever
-// is asked. Never here: writing the log.
+// is asked.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { FORMAT } from '../../core/issuance-log/format.ts';

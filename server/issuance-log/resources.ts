@@ -1,6 +1,6 @@
 // The files that a log is made of, for everybody (c2sp.org/tlog-tiles, APIs): its checkpoint, tiles of
 // hashes, and bundles of entries. The same names lie below a URL and in a folder with a copy.
-// Invariant: one resource has one path. Never here: where they come from.
+// Invariant: one resource has one path.
 
 import { FORMAT } from '../../core/issuance-log/format.ts';
 import { FieldReader, vector } from '../../core/issuance-log/presentation.ts';

@@ -1,6 +1,6 @@
 // What an auditor remembers of a log between two looks at it: the checkpoint that was good, and the
 // hashes at the edge of the tree, from which any longer tree grows. A few kilobytes for any log.
-// Invariant: what is read back belongs together, or is refused. Never here: judging a log.
+// Invariant: what is read back belongs together, or is refused.
 
 import type { Tile } from '../../core/issuance-log/tiles.ts';
 import { subtreeHash } from '../../core/issuance-log/tiles.ts';

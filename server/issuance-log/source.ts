@@ -1,6 +1,6 @@
 // Where an auditor reads a log: from a server, or from a folder that has a copy of it.
 // Invariant: nothing that comes from here is believed, so the certificate of the server does not
-// matter; every answer is bounded in time and length. Never here: what is read.
+// matter; every answer is bounded in time and length.
 
 import { statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';

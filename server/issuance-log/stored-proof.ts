@@ -1,5 +1,5 @@
 // Proofs out of the rows of this node, which are read as rows of a database are: not at once.
-// Invariant: a tile is read once, whatever the proof asks of it. Never here: what is proven.
+// Invariant: a tile is read once, whatever the proof asks of it.
 
 import { FORMAT } from '../../core/issuance-log/format.ts';
 import type { Tiles } from '../../core/issuance-log/tiles.ts';

@@ -1,6 +1,6 @@
 // Which of many entries have been met in the log. It has room for a million, in 34 MB; an auditor who
 // looks for more reads the log once for each million.
-// Invariant: memory does not grow with what is met. Never here: what the entries are.
+// Invariant: memory does not grow with what is met.
 
 import { assert } from '../../core/lib/assert.ts';
 

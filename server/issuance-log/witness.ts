@@ -1,7 +1,6 @@
 // What is said to an outside cosigner, and what it answers (c2sp.org/tlog-witness, add-checkpoint): it
 // signs a checkpoint once it has proof that the log has only grown since the last one.
 // Invariant: a line of an answer counts only if the cosigner's key has signed this very checkpoint.
-// Never here: HTTP, when it is asked.
 
 import { FORMAT } from '../../core/issuance-log/format.ts';
 import { consistencyProof, type Proof } from '../../core/issuance-log/proof.ts';

@@ -1,7 +1,6 @@
 // Opens the CAs of a configuration for a node that has a database: what the database knows of a CA
 // is known before any key is made, and a CA is opened only if it is the same as before.
 // Invariant: no new CA is made silently, and none beside a database that was used with another.
-// Never here: the files of a CA, what they hold.
 
 import { hash, randomBytes } from 'node:crypto';
 import { existsSync, statSync } from 'node:fs';

@@ -1,6 +1,6 @@
 // Looks after the CAs of a running node: takes over what an operator had signed for them, on whichever
 // node that was, and tells months ahead when one ends, in the log and as a metric.
-// Invariant: a CA that cannot be opened again stays as it was. Never here: what is signed, and how.
+// Invariant: a CA that cannot be opened again stays as it was.
 
 import { DAY_MS } from '../../core/lib/time.ts';
 import type { Config } from '../../io/config/index.ts';

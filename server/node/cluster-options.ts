@@ -1,6 +1,6 @@
 // From configuration and CA to what the core, the channel and the keys of a node go by.
 // Invariant: what all nodes of a cluster must have in common follows from the CA key and from
-// nothing else. Never here: keys of the node, files.
+// nothing else.
 
 import type { GossipOptions } from '../../core/cluster/cluster.ts';
 import type { NodeDescriptor } from '../../core/contract/descriptor.ts';

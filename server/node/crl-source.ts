@@ -1,6 +1,6 @@
 // What a revocation list is made of: every revoked certificate of a CA that has not expired long
 // ago, read from the database page by page. Invariant: it sees every revocation that was durable
-// when it was asked. Never here: when a list is made, its number.
+// when it was asked.
 
 import { isCompromised, revocationReason } from '../../core/acme/compromise.ts';
 import { certificateMade, registerMember } from '../../core/object/records.ts';

@@ -1,7 +1,6 @@
 // A node that is kept running: opens the database, starts the core on what is durable, and when
 // the database fails stops acknowledging and begins anew (fail-stop, then recovery).
 // Invariant: a driver that failed never answers again; its successor knows only what is durable.
-// Never here: HTTP, what requests mean.
 
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,4 @@
-// The contract of a node's identity over a store. Never here: what a replica is.
+// The contract of a node's identity over a store.
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';

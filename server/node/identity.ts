@@ -1,6 +1,6 @@
 // Who this node is, kept in its database: an id, drawn at the first start or that of its keys, and
 // what was durable of its replica. Invariant: both are durable before the first event, and the database has just taken
-// a write. Never here: keys, peers.
+// a write.
 
 import { randomBytes } from 'node:crypto';
 import { toBase64Url } from '../../core/lib/bytes.ts';

@@ -1,6 +1,6 @@
 // A node's part in its cluster, opened on its database: its keys, the channel they make, the way
 // out to peers, and what the core is told. Invariant: keys are durable before anybody hears of
-// them, and stay the node's for good. Never here: requests of peers, what the core does.
+// them, and stay the node's for good.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { GossipOptions } from '../../core/cluster/cluster.ts';

@@ -1,5 +1,5 @@
 // From [email_challenge] of the configuration to how mails leave, and to who is believed about answers.
-// Invariant: read anew for each mail, since it can change while the server runs. Never here: mails.
+// Invariant: read anew for each mail, since it can change while the server runs.
 
 import type { Config } from '../../io/config/index.ts';
 import type { Log } from '../../io/log.ts';

@@ -1,6 +1,6 @@
 // Opens the issuance log that a configuration asks for, once the node has an id: with the key that is
 // there, or with a new one where no other node can have one already.
-// Invariant: a cluster never gets a second log because a file was not copied. Never here: signing.
+// Invariant: a cluster never gets a second log because a file was not copied.
 
 import { randomBytes } from 'node:crypto';
 import { dirname } from 'node:path';

@@ -2,7 +2,6 @@
 // next answer; the signature over it is kept for as long as it says the same. Times are those of
 // a grid, not of the request: so all nodes give one answer, octet for octet.
 // Invariant: what strangers can cause is bounded: time for signatures, lookups under way, octets kept.
-// Never here: HTTP, DER.
 
 import { hash } from 'node:crypto';
 import { CA_PATHS } from '../../core/contract/ca-paths.ts';

@@ -1,6 +1,6 @@
 // The client certificate that the CA issues to the first administrator, if the configuration wants one.
 // Invariant: it is good for clients only, and the CA knows it like every other certificate, so it can
-// be revoked. Never here: files, who is an operator.
+// be revoked.
 
 import { hash, randomBytes } from 'node:crypto';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';

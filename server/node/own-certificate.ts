@@ -1,5 +1,5 @@
 // The certificate that the CA issues to its own server, for the hosts of its base URLs.
-// Invariant: its key never leaves the memory of this process. Never here: when it is made anew.
+// Invariant: its key never leaves the memory of this process.
 
 import { randomBytes } from 'node:crypto';
 import { recallOf } from '../../core/acme/recall.ts';

@@ -1,6 +1,6 @@
 // What of a changed configuration can be put in force while the server runs (SIGHUP), and what has
 // to wait for a restart. Invariant: every changed key is one or the other; none is dropped in
-// silence. Never here: reading files, putting anything in force.
+// silence.
 
 import type { Config, GossipConfig } from '../../io/config/index.ts';
 

@@ -1,5 +1,5 @@
 // From [policy] of the configuration to the rules that the core goes by. Invariant: without a setting
-// there are no rules, and nothing is counted. Never here: defaults, whom they are for.
+// there are no rules, and nothing is counted.
 
 import { parseNetwork } from '../../core/contract/ip-network.ts';
 import type { Subtrees } from '../../core/contract/name-constraints.ts';

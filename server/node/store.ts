@@ -1,6 +1,5 @@
 // Opening the database a URL names. Invariant: the one place that knows which adapters there are, and
 // those of servers are loaded when one is named: they are larger than all that most starts need.
-// Never here: SQL.
 
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,7 +1,7 @@
 // What peers can ask of this node over HTTP: to exchange records, to answer a request of a client, to
 // be known.
 // Invariant: nothing of a message that the channel refuses reaches the core, and every refusal has
-// its status, its log line and its metric. Never here: what operators do, the way out to peers.
+// its status, its log line and its metric.
 
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';

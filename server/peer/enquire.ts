@@ -1,6 +1,6 @@
 // Asking a running node what a new one has to have in common with it, and whoever answers in its
 // place. Invariant: one bounded call that changes nothing there; what is told is used only if a holder
-// of the CA's key has said it. Never here: what is done with it, what a node tells.
+// of the CA's key has said it.
 
 import { NODE_ID_HEADER } from '../../io/channel/channel.ts';
 import { concludeEnquiry, makeEnquiry } from '../../io/channel/enquiry.ts';

@@ -1,6 +1,5 @@
 // Bodies of the gossip paths: octets, with caps of their own. Invariant: nothing beyond a cap is
 // kept, and what all callers together, or one of them, have under way is bounded too.
-// Never here: what bodies mean.
 
 import type { IncomingMessage } from 'node:http';
 

@@ -1,5 +1,5 @@
 // What the log says about peers and about whoever else can reach a listener, held to a pace.
-// Invariant: the next line of a subject says how many were left out. Never here: what is worth a line.
+// Invariant: the next line of a subject says how many were left out.
 
 import type { EffectOf } from '../../core/contract/effect.ts';
 import type { Log, LogFields } from '../../io/log.ts';

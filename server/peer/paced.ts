@@ -1,7 +1,7 @@
 // Lines of a log held to a pace: whoever can connect can bring them about, and must neither fill the disk
 // with them nor hide others among them.
 // Invariant: everything is counted; lines of one subject come no faster than the pace, and each is told how
-// many there were since the one before. Never here: what is worth a line, how it reads.
+// many there were since the one before.
 
 export interface Pace {
   /** Lines of one subject that may come at once, and how long until one more may. */

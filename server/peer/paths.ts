@@ -1,5 +1,5 @@
 // The paths at which nodes call each other on the admin listener, and what each call may cost.
-// Invariant: both sides go by this one table. Never here: doing any of it.
+// Invariant: both sides go by this one table.
 
 import {
   FAST_OCTETS,

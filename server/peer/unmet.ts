@@ -1,7 +1,6 @@
 // Why nodes are not found where they should be, in words that say what to do: for operators who look
 // at a node that waits, or at its cluster.
 // Invariant: the latest reason for each URL, and none for one at which the right node answers.
-// Never here: lines of the log, which nodes are looked for.
 
 /** More URLs than a configuration can name. */
 const MAX_URLS = 512;

@@ -1,5 +1,5 @@
 // Accounts as operators search and see them, over the records of this node's database.
-// Invariant: contacts are what clients have sent, and stay text. Never here: HTTP.
+// Invariant: contacts are what clients have sent, and stay text.
 
 import { accountKey, accountStatus, bindingOf, registerMember } from '../../core/object/records.ts';
 import { valueOf } from '../../core/record/lattice.ts';

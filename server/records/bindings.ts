@@ -1,5 +1,5 @@
 // External account keys as operators see them: who may open accounts, and who has.
-// Invariant: no secret is read out of a record. Never here: making and withdrawing them.
+// Invariant: no secret is read out of a record.
 
 import { registerMember, rung } from '../../core/object/records.ts';
 import type { Record } from '../../core/record/record.ts';

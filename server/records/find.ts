@@ -1,7 +1,7 @@
 // What all searches share: pages that go on where the last one ended, patterns, and records by the ids
 // that a search has found.
 // Invariant: a page reads as many records as it shows, however many the database has; every value is
-// a parameter. Never here: what is searched.
+// a parameter.
 
 import type { Record } from '../../core/record/record.ts';
 import { foldTerm } from '../../core/record/search-terms.ts';

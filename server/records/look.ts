@@ -1,5 +1,5 @@
 // Records that were read from a database, as the core looks at them to find out what they amount to.
-// Invariant: nothing more is read: what was not handed in does not exist. Never here: rules.
+// Invariant: nothing more is read: what was not handed in does not exist.
 
 import type { Look } from '../../core/object/records.ts';
 import type { Record } from '../../core/record/record.ts';

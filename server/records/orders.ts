@@ -1,6 +1,6 @@
 // Orders as operators search and see them: what clients wanted in the last days, and why they did not
 // get it. Expired orders are removed a day later.
-// Invariant: the status is what a client would be told. Never here: HTTP.
+// Invariant: the status is what a client would be told.
 
 import {
   authorizationMade,

@@ -1,5 +1,5 @@
 // Why orders and validations fail, in words for operators who have not read RFC 8555.
-// Invariant: every type of problem has its words. Never here: what a client is told.
+// Invariant: every type of problem has its words.
 
 import type { Json } from '../../core/lib/json.ts';
 import type { ProblemType } from '../../core/web/problem.ts';

@@ -2,7 +2,6 @@
 // several times as long at what the other is for.
 // Invariant: a name of a certificate counts as renewed when one has it that was issued later, was not
 // revoked, and lasts longer or is still valid. Clients change between certificates of months and of days.
-// Never here: which certificates are asked about.
 
 import { TERMS } from '../../core/record/search-terms.ts';
 

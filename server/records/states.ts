@@ -1,5 +1,5 @@
 // How things stand, in the words in which operators search for it: for all who offer the choice, and
-// need not load what searches. Never here: code.
+// need not load what searches.
 
 export const CERTIFICATE_STATES = ['valid', 'expired', 'revoked'] as const;
 export type CertificateState = (typeof CERTIFICATE_STATES)[number];

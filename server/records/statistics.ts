@@ -2,7 +2,6 @@
 // failed and why.
 // Invariant: figures are as old as they say. They are counted anew only after many times as long as
 // counting took, so that nobody who looks often keeps the database busy.
-// Never here: how they are drawn.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DAY_MS } from '../../core/lib/time.ts';

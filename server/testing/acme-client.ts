@@ -1,6 +1,6 @@
 // An ACME client for members of a cluster in one process: each request can go to another node.
 // Invariant: it follows the protocol and nothing else; a badNonce is answered by trying again with
-// the nonce that came with it (RFC 8555 §6.5). Never here: checks.
+// the nonce that came with it (RFC 8555 §6.5).
 
 import { type KeyObject, randomBytes, sign } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,6 +1,6 @@
 // A member with valid keys that says whatever a test has it say, through the real channel: it joins
 // with the CA's key like any node, and has no core that would keep it honest.
-// Invariant: its messages are authentic; only what they mean is not. Never here: the lies.
+// Invariant: its messages are authentic; only what they mean is not.
 
 import { randomBytes } from 'node:crypto';
 import type { Json } from '../../core/lib/json.ts';

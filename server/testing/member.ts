@@ -1,7 +1,6 @@
 // A node of a cluster within the test's process: a real engine on a real database, gossiping over
 // real HTTP on loopback; only validation is a stand-in that finds every challenge proven.
 // Invariant: all nodes of one directory share a CA; what was logged is kept line by line.
-// Never here: the public listener; requests go straight to the engine.
 
 import { randomBytes } from 'node:crypto';
 import type { Server } from 'node:http';

@@ -1,5 +1,5 @@
 // A directory of members that a test starts as it goes, all of them ended with it; and what members
-// must come to have. Never here: one member.
+// must come to have.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,7 +1,7 @@
 // What people copy to get certificates from this server: commands for a shell, and configurations
 // of web servers. The greeting of a start and the start page show them.
 // Invariant: they work as they stand, and no word of theirs means anything to the shell unless it
-// is meant to: what comes from a file or a URL is quoted. Never here: what stands around the lines.
+// is meant to: what comes from a file or a URL is quoted.
 
 import type { Config } from '../../io/config/index.ts';
 import { shellWord } from '../../io/printable.ts';

@@ -1,6 +1,5 @@
 // What the start page says about each ACME client, around the lines to copy.
-// Invariant: whoever follows it has a certificate that renews itself. Never here: the lines
-// (client-commands.ts).
+// Invariant: whoever follows it has a certificate that renews itself.
 
 import type { Config } from '../../io/config/index.ts';
 import {

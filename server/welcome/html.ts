@@ -1,6 +1,5 @@
 // HTML as a value: what is put between the tags of a template is text, and is escaped, unless it was
 // made here itself. Invariant: nothing else makes an Html, so no text of a user becomes markup.
-// Never here: pages.
 
 const MADE: unique symbol = Symbol('made by html');
 

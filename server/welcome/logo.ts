@@ -1,4 +1,4 @@
-// The mark of Akamu, for every page. Never here: pages.
+// The mark of Akamu, for every page.
 
 import { type Html, html } from './html.ts';
 

@@ -1,6 +1,5 @@
 // Revocation lists read back (RFC 5280 §5.1): that of a root is kept beside its certificate, and the
-// next one is made of it. Invariant: what crl.ts makes, this reads. Never here: delta and indirect
-// lists, which this program does not make.
+// next one is made of it. Invariant: what crl.ts makes, this reads.
 
 import { toHex } from '../../core/lib/bytes.ts';
 import { contextTag, TAG } from '../../io/crypto/der.ts';

@@ -1,6 +1,6 @@
 // Certificate revocation lists, version 2 (RFC 5280 §5).
 // Invariant: time and memory are linear in the entries, so a CRL of a hundred thousand is a matter
-// of a tenth of a second. Never here: which certificates are revoked, when a new list is due.
+// of a tenth of a second.
 
 import { assert } from '../../core/lib/assert.ts';
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';

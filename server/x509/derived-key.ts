@@ -1,6 +1,6 @@
 // Signing keys that follow from a secret, and signatures that follow from key and message: so all
 // nodes that hold the secret have one key, and sign the same octets the same way.
-// Invariant: no randomness. Never here: what such a key is for, and where the secret comes from.
+// Invariant: no randomness.
 
 import { checkPrimeSync, createECDH, createPrivateKey, hkdfSync } from 'node:crypto';
 import { p256, p384 } from '@noble/curves/nist.js';

@@ -1,6 +1,5 @@
 // X.509 extensions (RFC 5280 §4.2) read back from certificates and requests.
 // Invariant: a list never holds one extension twice (RFC 5280 §4.2); names come out canonical.
-// Never here: judging whether an extension's content suits us.
 
 import {
   type Identifier,

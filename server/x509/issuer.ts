@@ -1,6 +1,6 @@
 // The issuing side of a CA as certificates, CRLs and OCSP answers need it: a key, and the
 // certificate that vouches for it. Invariant: subject and key identifier are the certificate's own
-// bytes, so what we issue chains to it whatever tool made it. Never here: files, profiles.
+// bytes, so what we issue chains to it whatever tool made it.
 
 import { hash } from 'node:crypto';
 import { type Certificate, parseCertificate } from './certificate.ts';

@@ -1,6 +1,5 @@
 // The thumbprint that a public key has as an account key (RFC 7638), so that a request with the key of
 // an account is known. Invariant: it is what io/crypto finds for the same key as a JWK.
-// Never here: reading JWKs.
 
 import { hash } from 'node:crypto';
 import type { Jwk } from '../../core/contract/primitives.ts';

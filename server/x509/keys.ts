@@ -1,7 +1,6 @@
 // Keys a CA signs with: made, read from PEM, written as PKCS#8, and the secrets derived from them.
 // Invariant: the key object is made once and kept, so that a signature costs no parsing; whatever
 // is signed with RSA, Ed25519 or ML-DSA is signed the same every time.
-// Never here: files, certificates.
 
 import { createPrivateKey, createPublicKey, hkdfSync, type KeyObject, sign } from 'node:crypto';
 import type { Reading } from '../../core/lib/json.ts';

@@ -1,7 +1,7 @@
 // The certificate of a CA that issues through its log (MTC, Representing Certification Authorities): a
 // trust anchor, unsigned (RFC 9925), since its key signs nothing but subtrees and revocation lists.
 // Invariant: it is a function of id, key and URL, so every node of a cluster has the same octets,
-// whenever it makes them. Never here: files, the log.
+// whenever it makes them.
 
 import { FORMAT } from '../../core/issuance-log/format.ts';
 import { encodeTrustAnchorId, readTrustAnchorId } from '../../core/issuance-log/trust-anchor.ts';

@@ -1,7 +1,7 @@
 // What stands in the log of a Merkle Tree certificate, and the certificate made of it again (MTC, Log
 // Entries and Certificate Format). The entry is the part of the certificate that would be signed, with
 // a hash in place of the key, and without what only the place in the log decides.
-// Invariant: entry and certificate make each other, octet by octet. Never here: proofs.
+// Invariant: entry and certificate make each other, octet by octet.
 
 import { concatBytes } from '../../core/lib/bytes.ts';
 import { bitString, contextTag, integer, octetString, sequence, TAG } from '../../io/crypto/der.ts';

@@ -1,5 +1,5 @@
 // Makes certificate requests (PKCS#10, RFC 2986): what a client does, for the load generator and
-// the tests. Invariant: what is made here, csr.ts reads. Never here: mistakes on purpose.
+// the tests. Invariant: what is made here, csr.ts reads.
 
 import type { Identifier } from '../../core/contract/identifier.ts';
 import { bitString, contextTag, encode, integer, sequence, setOf } from '../../io/crypto/der.ts';

@@ -1,7 +1,6 @@
 // ML-DSA private keys in PKCS#8 (RFC 9881 §6): seed, expandedKey and both forms are read; the seed
 // form is written, the expanded one only for a key whose seed nobody has.
 // Invariant: a seed and an expanded key that stand side by side belong together (RFC 9881 §8.2).
-// Never here: signing.
 
 import { equalBytes } from '../../core/lib/bytes.ts';
 import {

@@ -1,6 +1,6 @@
 // Distinguished names (RFC 5280 §4.1.2.4): made for our own certificates, and read for the common
 // names of requests. Invariant: a name read from a certificate is copied as bytes, never decoded and
-// encoded again. Never here: which common name a certificate gets.
+// encoded again.
 
 import { SUBJECT_PARTS, type SubjectPart } from '../../core/contract/issuance.ts';
 import { equalBytes, toHex } from '../../core/lib/bytes.ts';

@@ -1,7 +1,6 @@
 // OCSP requests (RFC 6960 §4.1): whose status is asked for, and the nonce that the answer is to carry.
 // A signature and the name of who asks are passed over (RFC 5019 §2.1.2).
 // Invariant: what names a certificate is given back octet for octet, since clients compare it.
-// Never here: which CA a hash belongs to.
 
 import { toHex } from '../../core/lib/bytes.ts';
 import type { Reading } from '../../core/lib/json.ts';

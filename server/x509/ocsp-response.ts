@@ -1,6 +1,6 @@
 // OCSP responses (RFC 6960 §4.2), with the responder named by its key, as RFC 5019 has it.
 // Invariant: what is signed follows from the content alone; with a signer that signs the same octets
-// the same way, so does the whole answer. Never here: what the status of a certificate is.
+// the same way, so does the whole answer.
 
 import { hash } from 'node:crypto';
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';

@@ -1,5 +1,5 @@
 // The object identifiers this CA reads and writes, by name, with their encodings made once.
-// Invariant: one row per identifier. Never here: what an identifier's parameters look like.
+// Invariant: one row per identifier.
 
 import type { DottedOid } from '../../core/contract/issuance.ts';
 import { FORMAT } from '../../core/issuance-log/format.ts';

@@ -1,7 +1,7 @@
 // SubjectPublicKeyInfo (RFC 5280 §4.1.2.7): which public keys may stand in a certificate or own an
 // account, and why others may not (CA/Browser Forum BR 6.1.1.3, 6.1.5, 6.1.6).
 // Invariant: a PublicKey is strict DER, of a listed kind, usable for verification, its point on
-// its curve, and neither weak nor published. Never here: whether a key belongs to this CA.
+// its curve, and neither weak nor published.
 
 import { createPublicKey, hash, type KeyObject } from 'node:crypto';
 import { toHex } from '../../core/lib/bytes.ts';

@@ -1,7 +1,7 @@
 // How code that reads untrusted X.509 structures says no: it throws a Refusal with one sentence,
 // and the function at the border turns that into a Reading.
 // Invariant: what a border function is handed, it returns a Reading; only our own bugs get through
-// as exceptions. Never here: what is refused.
+// as exceptions.
 
 import type { Reading } from '../../core/lib/json.ts';
 import { DerError } from '../../io/crypto/der-reader.ts';

@@ -1,6 +1,6 @@
 // Whether an RSA modulus can be factored by anybody (CA/Browser Forum BR 6.1.1.3, 6.1.6): small
 // factors, the ROCA structure (CVE-2017-15361), and primes too close to each other (Fermat).
-// Invariant: a modulus of two random primes passes. Never here: sizes, encodings.
+// Invariant: a modulus of two random primes passes.
 
 /** Primes below 752, which BR 6.1.6 wants tried. */
 const SMALL_PRIMES: readonly number[] = primesBelow(752);

@@ -1,7 +1,6 @@
 // AlgorithmIdentifiers of signatures (RFC 4055, RFC 5758 §3.2, RFC 8410 §3, RFC 9881 §3): which
 // ones we make, which ones we verify, and how.
 // Invariant: one row per algorithm; anything with SHA-1, MD5 or an unknown OID is refused by name.
-// Never here: private keys.
 
 import { constants, verify } from 'node:crypto';
 import { contextTag, nullValue, sequence, TAG } from '../../io/crypto/der.ts';

@@ -1,7 +1,6 @@
 // What clients do besides getting certificates: accounts (RFC 8555 §7.3), key change (§7.3.5),
 // deactivation (§7.3.6, §7.5.2), revocation three ways (§7.6), and looking at what they have.
 // Invariant: a client that lost an answer finds out what happened before it goes on.
-// Never here: retries (client-transport.ts), orders.
 
 import type { JsonObject } from '../../core/lib/json.ts';
 import type { SimKey } from '../lib/crypto.ts';

@@ -1,7 +1,6 @@
 // The way to a certificate as real clients go it (RFC 8555 §7.4): order, authorizations one by one,
 // challenge, polling, finalize, polling, download; and the first half of it for pre-authorization.
 // Invariant: whatever a client sees on its way, it asks for nothing that a real one would not.
-// Never here: retries (client-transport.ts), accounts.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { Identifier } from '../../core/contract/identifier.ts';

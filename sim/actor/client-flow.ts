@@ -1,6 +1,6 @@
 // What the stages of a client's flows have in common: what they get to work with, where they can go
 // next, and the reading of answers.
-// Invariant: a stage decides by the answer and the client's data alone. Never here: any stage.
+// Invariant: a stage decides by the answer and the client's data alone.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { MS } from '../lib/clock.ts';

@@ -1,6 +1,6 @@
 // Which flows the clients of a seed begin, and when: one table of operations with their weights and
 // what each is drawn with. Invariant: draws are keyed by client and count, so a flow that is taken
-// out shifts no other. Never here: how flows go on.
+// out shifts no other.
 
 import type { Json } from '../../core/lib/json.ts';
 import { HOUR, SECOND } from '../lib/clock.ts';

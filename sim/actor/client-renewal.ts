@@ -2,7 +2,6 @@
 // which one that is to replace. Some name one that is not theirs, that there is not, or that is for
 // other names.
 // Invariant: who may not replace a certificate orders as if it had said nothing.
-// Never here: the order itself (client-certificate.ts).
 
 import type { Identifier } from '../../core/contract/identifier.ts';
 import { fromBase64Url } from '../../core/lib/bytes.ts';

@@ -1,6 +1,6 @@
 // Requests as clients make them: the JWS of RFC 8555 §6.2, signed with an account key, a bare key
 // or the key of a certificate, and bent when that is wanted.
-// Invariant: what a request says is noted beside it. Never here: when it is sent, nonces' origin.
+// Invariant: what a request says is noted beside it.
 
 import type { WebRequest } from '../../core/contract/input.ts';
 import { toBase64Url, toUtf8 } from '../../core/lib/bytes.ts';

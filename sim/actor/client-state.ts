@@ -2,7 +2,7 @@
 // has under way. Flows move from stage to stage; a table elsewhere says what each stage asks and
 // what it makes of the answer.
 // Invariant: all that a client knows is here, so two runs that agree on this data agree on what
-// happens next. Never here: requests, waiting.
+// happens next.
 
 import type { Identifier } from '../../core/contract/identifier.ts';
 import type { ChallengeType } from '../../core/contract/validation.ts';

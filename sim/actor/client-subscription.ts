@@ -1,7 +1,6 @@
 // Clients that order once and then fetch what is renewed for them (RFC 8739), for some lifetimes, with
 // a signature or without; half of them cancel the order then.
-// Invariant: a client asks for its certificate only while it follows the order. Never here: the way to
-// the first certificate (client-certificate.ts).
+// Invariant: a client asks for its certificate only while it follows the order.
 
 import type { JsonObject } from '../../core/lib/json.ts';
 import { DAY_MS, formatTime } from '../../core/lib/time.ts';

@@ -1,7 +1,6 @@
 // How clients get a request through: a nonce from the pool or a new one, a time limit, another try
 // after a lost answer, a dead node, badNonce or 503; now and then the same octets twice.
 // Invariant: each call of `ask` ends in exactly one `done`, whatever is lost on the way.
-// Never here: what is asked, what the answer means.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { WebRequest } from '../../core/contract/input.ts';

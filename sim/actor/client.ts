@@ -1,6 +1,6 @@
 // The ACME clients of a world: takes decisions of the plan, runs flows stage by stage, a few at a
 // time for each client, and lets each client get one more certificate when everything has healed.
-// Invariant: a flow that began ends: done, refused or given up. Never here: what stages do.
+// Invariant: a flow that began ends: done, refused or given up.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { ClientDecision, Decision } from '../plan/plan.ts';

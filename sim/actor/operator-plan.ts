@@ -1,6 +1,5 @@
 // What operators do at random moments: one plan for each of their subjects, all made here.
 // Invariant: the moments of a plan are draws of its own stream, so that no other plan moves them.
-// Never here: what is drawn for a moment, which each subject's file says.
 
 import { HOUR, SECOND } from '../lib/clock.ts';
 import type { Draws, Stream } from '../lib/prng.ts';

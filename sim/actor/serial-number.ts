@@ -1,6 +1,6 @@
 // What a client reads in a certificate without taking its DER apart: the serial number, and with it
 // the identifier for renewal information (RFC 9773 §4.1), both ways.
-// Invariant: works on real certificates and on their cheap stand-ins. Never here: who asks.
+// Invariant: works on real certificates and on their cheap stand-ins.
 
 import { fromBase64Url, fromHex, toBase64Url, toHex } from '../../core/lib/bytes.ts';
 

@@ -1,7 +1,6 @@
 // Operators that are made, changed, disabled and deleted: of all records only theirs can be deleted,
 // and two sides of a partition may do so to one at once.
 // Invariant: draws are of this file alone, so that no other decision of a seed depends on them.
-// Never here: asking nodes, and asking them again (operator.ts).
 
 import type { OperatorCommand, OperatorProof } from '../../core/contract/operator-command.ts';
 import { ROLES, type Role } from '../../core/contract/role.ts';

@@ -1,5 +1,5 @@
 // One command to a node, and the answer or nothing: whoever asks does not wait for ever.
-// Invariant: `replied` is called once. Never here: what is asked, trying again.
+// Invariant: `replied` is called once.
 
 import { MS } from '../lib/clock.ts';
 import type { Reply } from '../world/observation.ts';

@@ -1,6 +1,6 @@
 // A checker asks one question about everything it observes. It is made anew for each run, keeps
 // what it needs incrementally, and tells the run of each broken promise with a story.
-// Invariant: a checker changes nothing in the world and draws nothing. Never here: any check.
+// Invariant: a checker changes nothing in the world and draws nothing.
 
 import type { Observation, ObservationKind } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';

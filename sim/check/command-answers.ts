@@ -1,5 +1,5 @@
 // What operators are told: joins each answer that leaves a node with the command it answers.
-// Invariant: an answer belongs to the process that took the command. Never here: judging.
+// Invariant: an answer belongs to the process that took the command.
 
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { Command } from '../../core/contract/input.ts';

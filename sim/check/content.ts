@@ -1,7 +1,6 @@
 // What checkers ask of the contents of records: whether one version is at or above another, and
 // whether a missing record may be missing.
 // Invariant: the order is the lattices' own, not what a merge happens to do.
-// Never here: what any checker makes of it.
 
 import { LIMITS } from '../../core/contract/limits.ts';
 import type { Json } from '../../core/lib/json.ts';

@@ -1,5 +1,5 @@
 // The issuance log as it lies on simulated disks, for the checkers of its promises.
-// Invariant: reads what is durable and nothing else. Never here: judging.
+// Invariant: reads what is durable and nothing else.
 
 import { hasLostVotes, leftAt } from '../../core/issuance-log/beside-key.ts';
 import type { DurableVotes } from '../../core/issuance-log/issuance-log.ts';

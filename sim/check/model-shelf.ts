@@ -1,7 +1,7 @@
 // The records of one node as its core has them, durable or not: rebuilt from what its steps
 // persist, and from its disk at each start. Remembers for one answer what the last persist
 // replaced, so that an answer can be judged by what was there before it.
-// Invariant: a function of the node's disk and its effects. Never here: judging.
+// Invariant: a function of the node's disk and its effects.
 
 import type { Policy } from '../../core/contract/policy.ts';
 import {

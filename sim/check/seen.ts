@@ -2,7 +2,7 @@
 // whatever clocks say. `expired`, `ready` and the `invalid` of an expired order follow from clocks
 // and other records, so they count as the rung below them. An order whose certificate could not be
 // issued is another matter: that is stored.
-// Invariant: higher is later. Never here: judging.
+// Invariant: higher is later.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { ISSUE_PROBLEMS } from '../../core/contract/issuance.ts';

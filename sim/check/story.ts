@@ -1,6 +1,6 @@
 // The shortest telling of how something came about: the last things that happened to one record,
 // nonce or node, each as a line, oldest first; and the reading of disks that checkers share.
-// Invariant: telling costs nothing until a promise is broken. Never here: judging.
+// Invariant: telling costs nothing until a promise is broken.
 
 import { keyText, type Record, type RecordKey } from '../../core/record/record.ts';
 import type { DiskView, Observation } from '../world/observation.ts';

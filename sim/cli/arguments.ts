@@ -1,6 +1,5 @@
 // The command line of the simulator: flags, and every option of options.ts by its name in
 // kebab-case. Invariant: what is not understood is refused with a sentence, never ignored.
-// Never here: files, running anything.
 
 import type { Option } from '../../server/cli/command.ts';
 import { definitions } from '../../server/cli/layout.ts';

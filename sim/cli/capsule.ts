@@ -2,7 +2,6 @@
 // whether every step came to the same effects.
 // Invariant: the primitives are the server's own. Exit code 0 when all is the same, 2 when the
 // recorded process died in the core and so did the replay, 5 when they differ.
-// Never here: what a replay compares.
 
 import { readFileSync } from 'node:fs';
 import { createPrimitives } from '../../io/crypto/primitives.ts';

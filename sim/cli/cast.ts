@@ -1,5 +1,5 @@
 // Who takes part in the runs of the command line: everybody, and the real cryptography for worlds that
-// want it. Never here: what any of them does.
+// want it.
 
 import { ACTORS, CHECKERS } from '../cast.ts';
 import type { Cast } from '../run.ts';

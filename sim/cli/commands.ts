@@ -1,5 +1,4 @@
 // Which command a set of arguments asks for. Invariant: one table; the first match counts.
-// Never here: what commands do.
 
 import type { Arguments } from './arguments.ts';
 import { runCapsule } from './capsule.ts';

@@ -1,6 +1,5 @@
 // `--exhaustive`: visits every state of the small worlds and says of each how many there were.
 // Invariant: the exit code is 0 only when no promise broke and every world was visited whole.
-// Never here: how a state is visited.
 
 import { EXIT_CODES } from '../check/verdict.ts';
 import { EVERY_WORLD } from '../exhaustive/every.ts';

@@ -1,6 +1,6 @@
 // `--jobs N`: many tasks on N threads.
 // Invariant: outcomes come in the order of the tasks, so what is printed does not depend on N.
-// Threads end with the process, whatever ends it. Never here: what the tasks are.
+// Threads end with the process, whatever ends it.
 
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';

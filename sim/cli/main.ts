@@ -1,4 +1,4 @@
-// `npm run sim`: the simulator as a program of its own. Never here: logic.
+// `npm run sim`: the simulator as a program of its own.
 
 import { simulator } from './simulator.ts';
 

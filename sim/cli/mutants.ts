@@ -1,6 +1,6 @@
 // The mutation proof: every seeded defect is tried from several first seeds, and a table says who
 // caught it and after how many seeds. Invariant: a defect that survives, or takes more seeds than
-// stated beside it, is a failure. Never here: defects, how one is looked for.
+// stated beside it, is a failure.
 
 import { CHECKERS } from '../cast.ts';
 import { EXIT_CODES } from '../check/verdict.ts';

@@ -1,6 +1,6 @@
 // One run of one seed, told from its first line to its last.
 // Invariant: the first line names the seed and every option; the last ones counts, time, hash and
-// verdict. Never here: how a run goes.
+// verdict.
 
 import { defaultPlan } from '../cast.ts';
 import type { Violation } from '../check/checker.ts';

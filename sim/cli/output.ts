@@ -1,6 +1,6 @@
 // Lines of output. Who reads them may leave in the middle, as `head -1` does; then nobody wants the
 // rest, and the command ends without a word.
-// Invariant: a command that was left does not claim that it passed. Never here: what is printed.
+// Invariant: a command that was left does not claim that it passed.
 
 /** What a shell reports for a program that wrote to a pipe nobody reads (128 + SIGPIPE). */
 const LEFT_CODE = 141;

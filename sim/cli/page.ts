@@ -1,7 +1,7 @@
 // The `--html` page on its way to a file: the viewer's modules, as they were compiled, are linked into
 // one script, since a page on a disk may not import others.
 // Invariant: the viewer's top-level names are unique, which the engine checks when it reads the
-// script. Never here: what the page shows.
+// script.
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Diagram } from '../trace/diagram.ts';

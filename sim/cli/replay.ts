@@ -1,7 +1,6 @@
 // `--replay FILE`: carries a scenario file out, with everything else that works for a seed (`--trace`,
 // `--html`, `--check`, `--shrink`), and says at the end whether it came as the file expects.
 // Invariant: the exit code is that of the verdict, or 0 when the file expects the promise to break.
-// Never here: how a run is told.
 
 import { FileError, readTextFile } from '../../io/files/operator-file.ts';
 import { optionsText } from '../plan/options.ts';

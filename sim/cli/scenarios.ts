@@ -2,7 +2,6 @@
 // were. `--rewrite` renews golden traces; further arguments pick files by a part of their path or of
 // the name that is shown, in which dashes are blanks.
 // Invariant: the exit code is 0 only when every file that was asked for is as expected.
-// Never here: what a scenario means.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';

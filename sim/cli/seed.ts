@@ -1,5 +1,5 @@
 // One seed of a swarm: its world is run, and what the swarm wants to know of it is plain data, which
-// crosses threads. Invariant: a function of the task. Never here: sums over seeds, printing.
+// crosses threads. Invariant: a function of the task.
 
 import { defaultPlan } from '../cast.ts';
 import { EXIT_CODES, type Result, type Verdict } from '../check/verdict.ts';

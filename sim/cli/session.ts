@@ -1,5 +1,5 @@
 // What a command of the simulator works with: the arguments, and places to write to.
-// Invariant: all output goes through here. Never here: decisions.
+// Invariant: all output goes through here.
 
 import type { Arguments } from './arguments.ts';
 

@@ -1,5 +1,5 @@
 // How small failing runs become: a table with a row for each seeded defect.
-// Invariant: the average is over all defects that were chosen. Never here: how one is shrunk.
+// Invariant: the average is over all defects that were chosen.
 
 import { EXIT_CODES } from '../check/verdict.ts';
 import { MUTANTS } from '../mutants/all.ts';

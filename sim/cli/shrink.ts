@@ -1,5 +1,5 @@
 // `--shrink`: reduces a failing run to a scenario file of explicit decisions.
-// Invariant: what is written replays the same broken promise. Never here: how a plan gets smaller.
+// Invariant: what is written replays the same broken promise.
 
 import { writeFileSync } from 'node:fs';
 import { defaultPlan } from '../cast.ts';

@@ -1,6 +1,5 @@
 // The simulator as a command: `npm run sim --` in a checkout, `akamu sim` where Akamu is installed.
 // Invariant: nothing of the host but arguments, output and the speedometer reaches a run.
-// Never here: what the commands do.
 
 import type { Simulator } from '../../server/cli/command.ts';
 import { type Arguments, OPTIONS, readArguments, usageText } from './arguments.ts';

@@ -1,6 +1,6 @@
 // Many seeds: a progress line, a table of verdicts, every failing seed with the
 // command that replays it, and the situations that were never reached.
-// Invariant: the exit code is that of the first failure. Never here: how a run goes.
+// Invariant: the exit code is that of the first failure.
 
 import { REQUIRED_MARKS, REQUIRED_MARKS_SEEDS } from '../cast.ts';
 import { EXIT_CODES, VERDICTS } from '../check/verdict.ts';

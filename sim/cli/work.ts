@@ -1,6 +1,5 @@
 // What the simulator can do on several threads at once, by name.
 // Invariant: what goes in and what comes out is plain data, and the same on every thread.
-// Never here: threads, printing.
 
 import { EVERY_WORLD } from '../exhaustive/every.ts';
 import type { Explored } from '../exhaustive/visit.ts';

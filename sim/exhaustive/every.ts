@@ -1,5 +1,4 @@
 // Every small world, whatever it is about. Invariant: names are unique sentences.
-// Never here: the worlds themselves (table.ts, log-table.ts).
 
 import { explore } from './exhaustive.ts';
 import { exploreLog } from './log.ts';

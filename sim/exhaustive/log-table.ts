@@ -1,5 +1,5 @@
 // The small issuance logs that are explored whole. Two nodes hold the write slot at once in each.
-// Invariant: names are unique sentences. Never here: how they are explored.
+// Invariant: names are unique sentences.
 
 import { NOTHING_WRONG, type SmallLog } from './log-world.ts';
 

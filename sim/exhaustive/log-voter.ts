@@ -1,7 +1,7 @@
 // One voter of a small log as plain data, and what can happen to it, by the production functions of
 // the core.
 // Invariant: voters and events are values; equal content has the same id, so a step already taken
-// is looked up. Never here: which events there are (log-world.ts).
+// is looked up.
 
 import { forgetful, type Votes } from '../../core/issuance-log/votes.ts';
 import {

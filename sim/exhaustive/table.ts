@@ -1,5 +1,5 @@
 // The small worlds that are explored whole: each is about one way in which things can meet.
-// Invariant: names are unique sentences. Never here: how they are explored.
+// Invariant: names are unique sentences.
 
 import { first, last } from '../../core/record/lattice.ts';
 import type { Record } from '../../core/record/record.ts';

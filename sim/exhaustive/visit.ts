@@ -1,6 +1,5 @@
 // Visits every state of a world, breadth first, so the first counterexample is a shortest one.
 // Invariant: equal states are visited once; the result is a function of the rules.
-// Never here: what a state is, and what must hold in it.
 
 export interface Explored {
   /** Distinct states visited. */

@@ -1,6 +1,6 @@
 // What is going to happen, by time: a binary heap. Events of one moment happen in the order they
 // were scheduled, so the order is total.
-// Invariant: pops never go back in time. Never here: what the events do.
+// Invariant: pops never go back in time.
 
 /** One thing to come. `cancel` makes it a nothing; it stays in the heap until its time. */
 export interface Timer {

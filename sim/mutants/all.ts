@@ -1,5 +1,5 @@
 // Every seeded defect, and the small rough world they are all shown in.
-// Invariant: names are unique sentences. Never here: defects themselves.
+// Invariant: names are unique sentences.
 
 import type { Options } from '../plan/options.ts';
 import { quiet } from '../plan/options.ts';

@@ -1,6 +1,6 @@
 // Looks for a seeded defect: seed after seed, until a checker tells of it. A seed counts only when
 // the sound build passes it, so a checker that cries wolf proves nothing.
-// Invariant: a proof is a function of the defect and the first seed. Never here: which defects.
+// Invariant: a proof is a function of the defect and the first seed.
 
 import { ACTORS, CHECKERS, defaultPlan } from '../cast.ts';
 import type { Result } from '../check/verdict.ts';

@@ -1,7 +1,6 @@
 // How small the run becomes in which a seeded defect is found: the first seed that shows it is shrunk,
 // and the scenario file that comes of it is read and carried out again with the same defect.
 // Invariant: a shrunk run counts only if its file breaks the same promise.
-// Never here: how a plan gets smaller.
 
 import { brokenPromises, outcomeOf } from '../scenario/run.ts';
 import { readScenario } from '../scenario/scenario.ts';

@@ -1,6 +1,6 @@
 // Who joins the cluster of a seed in the middle of a run, and who is removed from it for good.
 // Invariant: node 0 is there from the beginning to the end, so everybody has somebody to call, and
-// two nodes are left at least. Never here: how joining and removing is done.
+// two nodes are left at least.
 
 import { SECOND } from '../lib/clock.ts';
 import { type Draws, stream } from '../lib/prng.ts';

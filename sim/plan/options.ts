@@ -2,7 +2,6 @@
 // that is not told otherwise takes its settings from the swarm column, so that each seed lives in
 // another world and whole kinds of faults are missing from some.
 // Invariant: all values are whole numbers within their bounds; a resolved set names every option.
-// Never here: what the settings do, argv.
 //
 // Legend: `swarm` is the list a seed picks from (repeat a value to make it likelier); switches are
 // 0 or 1; probabilities are in millionths (Ppm); rates are per hour of virtual time.

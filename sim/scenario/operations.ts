@@ -1,6 +1,6 @@
 // What clients and operators of a scenario can be told to do: every operation with the members of
 // its `with`. One table serves reading, the README's list, and the messages about both.
-// Invariant: what is let through here can be carried out. Never here: how it is carried out.
+// Invariant: what is let through here can be carried out.
 
 import type { Json } from '../../core/lib/json.ts';
 import { MISTAKES } from '../actor/client-certificate.ts';

@@ -1,6 +1,6 @@
 // Carries a scenario out and says whether what came of it is what the file expects.
 // Invariant: nothing is expected in silence: every text of `shows`, the promise that breaks, the
-// golden trace. Never here: files, printing.
+// golden trace.
 
 import { unreachable } from '../../core/lib/assert.ts';
 import type { Result } from '../check/verdict.ts';

@@ -9,7 +9,6 @@
 //   [[decisions]]                  at, do, and the members of the verb (verbs.ts)
 //
 // Invariant: reading what was written gives the same scenario; nothing unknown is let through.
-// Never here: files, running.
 
 import { parse, TomlError } from 'smol-toml';
 import { unreachable } from '../../core/lib/assert.ts';

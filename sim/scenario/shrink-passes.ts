@@ -1,6 +1,6 @@
 // The ways in which a plan can become smaller, boldest first. Each tries its candidates on a search
 // and goes on from what was taken.
-// Invariant: every candidate is a valid plan of the same seed. Never here: what counts as failing.
+// Invariant: every candidate is a valid plan of the same seed.
 
 import { unreachable } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';

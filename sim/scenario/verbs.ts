@@ -1,6 +1,6 @@
 // The verbs of scenario files: what each decision is called there, its members, their defaults, and
 // how a member is written. One table serves reading, writing and the README's legend.
-// Invariant: reading what was written gives the same decision. Never here: files as a whole.
+// Invariant: reading what was written gives the same decision.
 
 import type { Json } from '../../core/lib/json.ts';
 import type { Decision } from '../plan/plan.ts';

@@ -1,5 +1,5 @@
 // Random plans for property tests: any valid decision, any options within their bounds.
-// Invariant: whatever comes out could stand in a scenario file. Never here: seeds' own plans.
+// Invariant: whatever comes out could stand in a scenario file.
 
 import fc from 'fast-check';
 import { CHALLENGE_TYPES } from '../../core/contract/validation.ts';

@@ -1,6 +1,5 @@
 // One kind of client for trying the engine: whole certificate flows at one node, again and again,
 // in a world whose web servers always answer right. Invariant: what it sends is well-formed.
-// Never here: what real clients do wrong; mixed populations of clients.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { toBase64Url, toUtf8 } from '../../core/lib/bytes.ts';

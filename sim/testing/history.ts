@@ -1,7 +1,6 @@
 // Histories made by hand, to show a checker: a world of disks without machines, in which a test
 // says what happens, bad things included. Invariant: observations reach the checker in the order
 // told.
-// Never here: judging.
 
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { Input, WebRequest } from '../../core/contract/input.ts';

@@ -1,6 +1,6 @@
 // Proof that a run depends on its plan alone: it is run again, and the two traces are compared step
 // by step. Where they part, both events are named.
-// Invariant: says nothing when, and only when, the traces are the same. Never here: how a run is run.
+// Invariant: says nothing when, and only when, the traces are the same.
 
 import type { TraceSink } from './recorder.ts';
 import { type Chain, firstDivergence, Trace } from './trace.ts';

@@ -1,6 +1,6 @@
 // What of an observation enters the trace hash: everything that can differ between two runs of one
 // seed, without making text of it.
-// Invariant: total over the kinds, so a new kind cannot be forgotten. Never here: rendering.
+// Invariant: total over the kinds, so a new kind cannot be forgotten.
 
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { Input } from '../../core/contract/input.ts';

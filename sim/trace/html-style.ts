@@ -1,6 +1,6 @@
 // The style of the page that shows a run. Colours are custom properties, once for light and once for
 // dark; the viewer's canvas reads the same ones.
-// Invariant: no fonts, images or addresses from elsewhere. Never here: mark-up, drawing.
+// Invariant: no fonts, images or addresses from elsewhere.
 
 const LIGHT = `
   --page: #f6f7f9; --surface: #ffffff; --raised: #ffffff; --ink: #1a2029; --muted: #667085;

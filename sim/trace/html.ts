@@ -1,7 +1,6 @@
 // The page that shows a run: one file with everything in it, so that it opens from a disk, an e-mail
 // or an archive, without a network.
 // Invariant: nothing of the run can end the page's script or mark-up; nothing is fetched.
-// Never here: how the picture is drawn (viewer/), what is in it (diagram.ts).
 
 import type { Diagram } from './diagram.ts';
 import { PAGE_STYLE } from './html-style.ts';

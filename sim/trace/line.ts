@@ -1,7 +1,6 @@
 // One event of a trace as one line in fixed columns, at most 140 wide: number, virtual time, who,
 // kind, what, details. What is too long is cut and ends in `…`.
 // Invariant: equal observations give equal lines, and nothing in a line depends on the host.
-// Never here: which lines are shown, the hash.
 
 import type { Effect } from '../../core/contract/effect.ts';
 import type { Command, Input } from '../../core/contract/input.ts';

@@ -1,7 +1,6 @@
 // The one place every observation passes: it counts, chains the trace hash with a checkpoint every
 // 1,000 events, shows checkers what they watch, and keeps the last events for stories.
 // Invariant: the hash covers every observation in order, whoever else looks or not.
-// Never here: text (a trace sink renders), what observations mean.
 
 import type { Checker, CheckerFactory, Finding, Violation } from '../check/checker.ts';
 import { RunningHash } from '../lib/hash.ts';

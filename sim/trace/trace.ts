@@ -2,7 +2,7 @@
 // events, so that two runs can be compared by looking at a handful of numbers. Text is built only
 // when somebody asks for it (line.ts).
 // Invariant: two traces with one hash observed the same; from the first difference on, every
-// checkpoint differs, which is what makes bisection right. Never here: what is hashed, the meaning.
+// checkpoint differs, which is what makes bisection right.
 
 import { assert } from '../../core/lib/assert.ts';
 import { RunningHash } from '../lib/hash.ts';

@@ -2,7 +2,7 @@
 // What would cover what is already there is left out: of several messages between two lanes, or
 // events of one kind on a lane, that fall on one pixel, one is drawn. So the work depends on the
 // width of the window, not on the length of the run.
-// Invariant: reads the state, changes nothing of it. Never here: what the user does.
+// Invariant: reads the state, changes nothing of it.
 
 import type { Diagram } from '../trace/diagram.ts';
 import { arrowHead, type Colours, cross, fitText, hatch, symbol } from './shapes.ts';

@@ -1,5 +1,5 @@
 // Finding things: what lies under the pointer, what a search means, what is near in time.
-// Invariant: answers are items in the order of time. Never here: drawing, the document.
+// Invariant: answers are items in the order of time.
 
 import { isHiddenMessage, longestUs } from './draw.ts';
 import { type Item, messageEndUs, numberOf, type State, timeOf, wordsOf } from './state.ts';

@@ -1,6 +1,6 @@
 // The viewer's beginning: reads the diagram out of the page, and ties the pointer, the wheel, the
 // keys and the search box to what is shown.
-// Invariant: at most one redraw for each frame. Never here: drawing, finding.
+// Invariant: at most one redraw for each frame.
 
 import type { Diagram } from '../trace/diagram.ts';
 import { drawPicture } from './draw.ts';

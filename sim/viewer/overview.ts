@@ -1,5 +1,5 @@
 // The strip below the picture: the whole run at a glance, how much happened when, what broke, and
-// which part of it is in view. Invariant: reads the state only. Never here: what the user does.
+// which part of it is in view. Invariant: reads the state only.
 
 import type { Colours } from './shapes.ts';
 import { BAND_COLOURS, type State } from './state.ts';

@@ -1,6 +1,6 @@
 // The column beside the picture: broken promises with their stories, what is chosen, what happened
 // around it, the legend with its switches, and facts of the run.
-// Invariant: texts of the run are set as text, never as mark-up. Never here: the picture.
+// Invariant: texts of the run are set as text, never as mark-up.
 
 import { near } from './find.ts';
 import {

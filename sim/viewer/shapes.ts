@@ -1,5 +1,5 @@
 // The small shapes of the diagram: marks of events, arrow heads, crosses, hatching.
-// Invariant: each draws around the point it is given and nothing else. Never here: where and when.
+// Invariant: each draws around the point it is given and nothing else.
 
 import { SHAPES } from './state.ts';
 import { GUTTER_PX } from './viewport.ts';

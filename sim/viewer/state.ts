@@ -1,5 +1,5 @@
 // What the viewer knows besides the diagram: what is chosen, found, hidden, pointed at.
-// Invariant: plain values; whoever changes one asks for a redraw. Never here: the document.
+// Invariant: plain values; whoever changes one asks for a redraw.
 
 import type { Diagram } from '../trace/diagram.ts';
 

@@ -1,5 +1,5 @@
 // What of the diagram is in view: the mapping between virtual time and pixels, and between lanes and
-// rows. Invariant: the window lies within the run and is never empty. Never here: drawing.
+// rows. Invariant: the window lies within the run and is never empty.
 
 import type { Diagram } from '../trace/diagram.ts';
 

@@ -1,6 +1,5 @@
 // The one timer of a process, by the monotonic clock of its machine, which may be turned meanwhile.
 // Invariant: it rings once for each time it is set, and never before its clock says so.
-// Never here: what happens then.
 
 import type { NodeClock } from '../lib/clock.ts';
 import type { Queue, Timer } from '../lib/queue.ts';

@@ -1,6 +1,5 @@
 // The client connections of one simulated process: requests that came in and wait for their answer.
 // Invariant: a request is answered once, hung up once, or broken by the end of the process.
-// Never here: what requests say.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { Command, Input, Via, WebRequest } from '../../core/contract/input.ts';

@@ -1,7 +1,7 @@
 // What the shell of a node lets in from other nodes, as the sealed channel of the product does it:
 // messages of members, with an issue time that both clocks allow. What is refused is never merged,
 // and everybody can see why.
-// Invariant: nobody is let in before the node has said who its members are. Never here: transport.
+// Invariant: nobody is let in before the node has said who its members are.
 
 import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import type { Effect } from '../../core/contract/effect.ts';

@@ -2,7 +2,6 @@
 // shell has them. Changes wait to be committed together; what shows them outside waits behind them;
 // a load ends a group, so that it reads before every change behind it.
 // Invariant: an effect becomes visible only after every change before it is durable, in order.
-// Never here: disks, what effects do.
 
 import type { Effect } from '../../core/contract/effect.ts';
 import type { Changes, CrashPoint } from './observation.ts';

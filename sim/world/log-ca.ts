@@ -1,6 +1,6 @@
 // The CA that issues through the log: first what has to be in the log, then the certificate, for a
 // proof that leads from it to what was signed.
-// Invariant: a pure function of the request, as every CA here. Never here: the log.
+// Invariant: a pure function of the request, as every CA here.
 
 import type { IssueAnswer, IssueRequest } from '../../core/contract/issuance.ts';
 import type { CaPolicy, Policy } from '../../core/contract/policy.ts';

@@ -1,5 +1,5 @@
 // The key of the issuance log on a simulated machine: what it signs, and the file beside it.
-// Invariant: the same log has the same note on every machine. Never here: real signatures.
+// Invariant: the same log has the same note on every machine.
 
 import type { Input } from '../../core/contract/input.ts';
 import type { LogOrder } from '../../core/contract/log.ts';

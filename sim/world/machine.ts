@@ -2,7 +2,7 @@
 // production shell does. A crash can fall before any effect, before and after every commit, and
 // before anything becomes visible; all that was not durable is gone, and the next process begins
 // with what the disk holds.
-// Invariant: nothing of a process survives it but the disk. Never here: which faults happen.
+// Invariant: nothing of a process survives it but the disk.
 
 import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import { type Effect, goesAhead, type WebResponse } from '../../core/contract/effect.ts';

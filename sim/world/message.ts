@@ -1,5 +1,5 @@
 // What travels over the simulated network. Endpoints: node 3 is 3, client 3 is CLIENTS + 3.
-// Invariant: plain data; `id` counts every message of a run. Never here: how it travels.
+// Invariant: plain data; `id` counts every message of a run.
 
 import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';

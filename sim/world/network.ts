@@ -2,7 +2,7 @@
 // delay, loss, duplication, damage and cuts. Damage is found by the receiver (TLS, sealed
 // envelopes) and the message is thrown away.
 // Invariant: what happens to a message is keyed by its link and the moment it was sent, so taking
-// another message out of a run changes nothing for it. Never here: what messages mean.
+// another message out of a run changes nothing for it.
 
 import { type Draws, stream } from '../lib/prng.ts';
 import type { Queue } from '../lib/queue.ts';

@@ -1,6 +1,6 @@
 // The KEM keys of a simulated node as its disk holds them: which key is the present one, which one
 // came before and still opens, and when the present one was made. A key is but a name here.
-// Invariant: a disk that knows of no rotation has the first key. Never here: when keys change.
+// Invariant: a disk that knows of no rotation has the first key.
 
 import type { Disk } from './disk.ts';
 import type { Changes } from './observation.ts';

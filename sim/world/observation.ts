@@ -1,6 +1,6 @@
 // What can be seen of a run, in the order it happens: the only thing that checkers, the trace and
 // its hash read. Observations are plain data that nobody may change.
-// Invariant: whatever makes a difference to the outcome of a run is observed. Never here: opinions.
+// Invariant: whatever makes a difference to the outcome of a run is observed.
 //
 // Legend: `node`, `client` count from 0; times are virtual microseconds; `boot` counts the starts
 // of a node from 1. Reads as: step (the core got an input and returned effects), durable (a commit

@@ -1,6 +1,6 @@
 // The gossip exchanges of one simulated process: an ask goes out and comes back as a page, as
 // silence that a timeout ends, or as a refusal; asks of others are answered.
-// Invariant: every ask of the node ends once, with `told` or `unreachable`. Never here: content.
+// Invariant: every ask of the node ends once, with `told` or `unreachable`.
 
 import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';

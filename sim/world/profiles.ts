@@ -1,6 +1,6 @@
 // The profiles that simulated nodes offer. A reload changes what one of them says, on one node at a time,
 // so that an order made before is issued for by nodes that would say something else by now.
-// Invariant: the names are the same on all nodes at all times. Never here: who chooses.
+// Invariant: the names are the same on all nodes at all times.
 
 import type { Policy } from '../../core/contract/policy.ts';
 import type { Profile } from '../../core/contract/profile.ts';

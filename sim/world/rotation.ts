@@ -2,7 +2,7 @@
 // (server/node/rotation.ts): asked for by an operator, or because somebody knows a later key than
 // the disk has; allowed by the core, durable before anybody hears of it.
 // Invariant: one rotation at a time; a process that dies half-way has the new key after its next
-// start, or the old one and nobody has heard of another. Never here: what keys open.
+// start, or the old one and nobody has heard of another.
 
 import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';

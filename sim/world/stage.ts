@@ -1,6 +1,6 @@
 // What the parts of a world (machines, network, faults) share with each other, and the parts of a
 // build that a test may exchange to prove that a defect is found.
-// Invariant: nothing here decides anything. Never here: what actors may use (world.ts).
+// Invariant: nothing here decides anything.
 
 import type { Effect } from '../../core/contract/effect.ts';
 import type { IssueAnswer, IssueRequest } from '../../core/contract/issuance.ts';

@@ -1,7 +1,6 @@
 // Replicas in one process with a wire between them, for tests: messages lie in flight until the
 // test delivers, copies or loses them; every commit is durable; time is the test's.
 // Invariant: after any step `check` must hold of every node: what its vector covers it holds.
-// Never here: what happens when; tests decide.
 
 import * as assert from 'uvu/assert';
 import type { Json } from '../../lib/json.ts';

@@ -1,5 +1,5 @@
 // The keyed hash that tests of digests use. Invariant: it is the one of production, under a fixed
-// key. Never here: other keys.
+// key.
 
 import { createHash } from 'node:crypto';
 import { type DigestKey, type KeyedHash, keyedHash } from '../digest.ts';

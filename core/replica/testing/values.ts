@@ -1,6 +1,5 @@
 // Arbitrary valid contents for property tests: small domains, so that values meet, tie and
 // conflict.
-// Never here: assertions.
 
 import * as fc from 'fast-check';
 import type { Json } from '../../lib/json.ts';

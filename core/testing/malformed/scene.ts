@@ -1,5 +1,5 @@
 // The server state the table of malformed requests is sent to, and the form of its rows.
-// Invariant: no row changes the scene, so one scene serves them all. Never here: the rows.
+// Invariant: no row changes the scene, so one scene serves them all.
 
 import type { WebRequest } from '../../contract/input.ts';
 import { toBase64Url, toUtf8 } from '../../lib/bytes.ts';

@@ -1,6 +1,5 @@
 // What messages cost: `node dist/io/channel/testing/measure.js`. Prints, for pages of several sizes,
 // octets and milliseconds of each step, and the time of a redemption there and back.
-// Never here: judgement; figures depend on the machine and on what else it does.
 
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { toBase64, toBase64Url } from '../../../core/lib/bytes.ts';

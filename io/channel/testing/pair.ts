@@ -1,5 +1,4 @@
 // Channels of nodes that know each other, for tests of what they say. `end` closes all of them.
-// Never here: what is tested.
 
 import { randomBytes } from 'node:crypto';
 import * as assert from 'uvu/assert';

@@ -1,7 +1,7 @@
 // The URL of a database server, taken apart: `postgres://user:pass@host:port/db?sslmode=verify-full`,
 // `mariadb://…?ssl-mode=VERIFY_IDENTITY`. Every part may be percent-encoded.
 // Invariant: a parameter that is not understood is refused, never ignored: it may have asked for
-// TLS. Never here: opening anything, reading certificate files.
+// TLS.
 
 export type TlsMode = 'disable' | 'prefer' | 'require' | 'verify-ca' | 'verify-full';
 

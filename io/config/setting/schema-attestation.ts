@@ -1,5 +1,5 @@
 // The settings of [attestation]: whom this CA believes about devices (device-attest-01).
-// Invariant: typed by the interfaces of config.ts; by default nobody. Never here: code.
+// Invariant: typed by the interfaces of config.ts; by default nobody.
 
 import type { AttestationConfig } from './config.ts';
 import type { Keys } from './setting.ts';

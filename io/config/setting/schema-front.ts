@@ -1,6 +1,5 @@
 // The settings of what clients and operators touch: [server], [admin], [tls], [log], [debug].
 // Invariant: typed by the interfaces of config.ts; every default is valid and safe to start with.
-// Never here: code.
 
 import { CHALLENGE_TYPES } from '../../../core/contract/validation.ts';
 import { LOG_FORMATS, LOG_LEVELS } from '../../log.ts';

@@ -1,6 +1,5 @@
 // The settings of who issues: [[ca]] and [mtc].
 // Invariant: typed by the interfaces of config.ts; every default is valid and safe to start with.
-// Never here: code.
 
 import { type CaConfig, KEY_TYPES, type MtcConfig } from './config.ts';
 import type { Keys } from './setting.ts';

@@ -1,4 +1,4 @@
-// The settings of [notices]: where operators hear of what needs them. Never here: what that is.
+// The settings of [notices]: where operators hear of what needs them.
 
 import type { NoticesConfig } from './config.ts';
 import type { Keys } from './setting.ts';

@@ -1,5 +1,5 @@
 // The settings of [policy]: what accounts may order, and how much.
-// Invariant: typed by the interfaces of config.ts; by default there is no limit. Never here: code.
+// Invariant: typed by the interfaces of config.ts; by default there is no limit.
 
 import type { AccountPolicyConfig, PolicyConfig } from './config.ts';
 import type { Keys } from './setting.ts';

@@ -1,6 +1,5 @@
 // The settings of [profiles]: kinds of certificates that clients choose from by name.
 // Invariant: typed by the interfaces of config.ts; every default is valid and safe to start with.
-// Never here: code.
 
 import {
   KEY_TYPES,

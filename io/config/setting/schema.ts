@@ -3,7 +3,6 @@
 // schema-issuing.ts, schema-profiles.ts, schema-policy.ts, schema-attestation.ts,
 // schema-email.ts and schema-notices.ts.
 // Invariant: typed by the interfaces of config.ts, so nothing can be missing.
-// Never here: code.
 
 import type { Config, DatabaseConfig, GossipConfig } from './config.ts';
 import { ATTESTATION } from './schema-attestation.ts';

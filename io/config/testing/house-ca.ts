@@ -1,5 +1,4 @@
 // A certificate for tests that ask what a CA is called: O=House, CN=House CA. The key is gone.
-// Never here: anything that has to verify.
 
 export const HOUSE_CA: string = `-----BEGIN CERTIFICATE-----
 MIIBXTCCAQ+gAwIBAgIUANAm26Z5ljipfuBvV4G9psnHZU0wBQYDK2VwMCMxDjAM

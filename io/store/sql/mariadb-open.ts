@@ -1,7 +1,7 @@
 // Opening a MariaDB database: connected as the URL says, checked to keep what it acknowledges,
 // locked against a second process, brought to the newest schema.
 // Invariant: the lock belongs to the connection that writes, so what has lost the lock cannot
-// write. Never here: records.
+// write.
 
 import { createHash } from 'node:crypto';
 import { connect, type Socket } from 'node:net';

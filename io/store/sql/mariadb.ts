@@ -1,6 +1,6 @@
 // A store in MariaDB: statements over one connection. The statements of a commit travel together;
 // COMMIT is sent only when all of them have succeeded.
-// Invariant: texts compare bytewise (utf8mb4_nopad_bin). Never here: connecting, order of requests.
+// Invariant: texts compare bytewise (utf8mb4_nopad_bin).
 
 import type { Connection } from 'mariadb';
 import type { Selection } from '../../../core/record/columns.ts';

@@ -1,6 +1,6 @@
 // The lock that keeps a PostgreSQL database for one process: an advisory one, for each schema.
 // Invariant: it belongs to the connection that writes, so what has lost the lock cannot write. Only
-// a connection that this very process had, and cut, is ended for its sake. Never here: tables.
+// a connection that this very process had, and cut, is ended for its sake.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type pg from 'pg';

@@ -1,6 +1,6 @@
 // A store in PostgreSQL: statements over one connection. A commit is one statement, so one round
 // trip makes it durable, and there is no half of it to clean up.
-// Invariant: texts compare bytewise (COLLATE "C"). Never here: connecting, order of requests.
+// Invariant: texts compare bytewise (COLLATE "C").
 
 import type pg from 'pg';
 import type { Selection } from '../../../core/record/columns.ts';

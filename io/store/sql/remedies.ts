@@ -1,6 +1,5 @@
 // What an operator can do about an error of a database server or of the way to it.
-// Invariant: the texts name the server without its password. Never here: errors of one request
-// that no operator can mend.
+// Invariant: the texts name the server without its password.
 
 import { isIP } from 'node:net';
 import {

@@ -1,7 +1,7 @@
 // What a server database offers to the store above it: one connection, used for one thing at a
 // time. Each adapter has a connector that opens such connections.
 // Invariant: a method rejects with a StoreError; with ConnectionLost when the connection is of no
-// more use. Never here: order, waiting, SQL.
+// more use.
 
 import type { Selection } from '../../../core/record/columns.ts';
 import type { RecordKey } from '../../../core/record/record.ts';

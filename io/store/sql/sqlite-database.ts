@@ -1,6 +1,6 @@
 // What is done to an open SQLite database, synchronously: one transaction per commit, prepared
 // statements throughout. Rows and facts arrive and leave as flat lists, cheap to pass a thread.
-// Invariant: after a failed commit every further use throws. Never here: threads, records.
+// Invariant: after a failed commit every further use throws.
 
 import type { Selection } from '../../../core/record/columns.ts';
 import { type Cell, type FoundRow, ROW_CELLS, TERM_CELLS } from '../row.ts';

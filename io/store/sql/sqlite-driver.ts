@@ -2,7 +2,7 @@
 // not. Neither is compiled at installation, and what one has written the other opens.
 // Invariant: the interfaces here name only what both do alike. Of the rest, libsql gives a file
 // back only when the statements on it are collected, which the end of their thread sees to, and
-// some end a text at its first NUL, which no row holds. Never here: SQL.
+// some end a text at its first NUL, which no row holds.
 
 import { createRequire } from 'node:module';
 import type { Cell } from '../row.ts';

@@ -1,6 +1,6 @@
 // Opening a node's SQLite file: created private, locked against a second process, checked to be
 // ours, brought to the newest schema.
-// Invariant: whatever is refused here is left as it was found. Never here: records.
+// Invariant: whatever is refused here is left as it was found.
 
 import { closeSync, existsSync, mkdirSync, openSync, realpathSync, statSync } from 'node:fs';
 import { dirname, isAbsolute } from 'node:path';

@@ -1,5 +1,4 @@
 // The thread of sqlite-reader.ts. Invariant: one answer to each question, and nothing is written.
-// Never here: what is asked.
 
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Rows } from '../reader.ts';

@@ -1,7 +1,6 @@
 // Reads an SQLite file that a node is writing to. The queries run in a thread of their own: a long one
 // holds up neither the node nor its commits.
 // Invariant: the thread is gone when a question took too long or could not be asked.
-// Never here: what is asked.
 
 import { Worker } from 'node:worker_threads';
 import type { Connection, Rows } from '../reader.ts';

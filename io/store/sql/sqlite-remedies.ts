@@ -1,5 +1,5 @@
 // What an operator can do about an error of SQLite, whose own words name neither file nor cause.
-// Invariant: every message begins with the file. Never here: errors that name their remedy already.
+// Invariant: every message begins with the file.
 
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';

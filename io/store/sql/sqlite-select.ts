@@ -1,6 +1,6 @@
 // The SQL of a selection in SQLite, and which index serves it.
 // Invariant: the text depends on the shape of the selection and on a closed set of words only, so
-// the number of prepared statements is bounded. Never here: running it.
+// the number of prepared statements is bounded.
 
 import type { Selection } from '../../../core/record/columns.ts';
 import { conditionsOf, isIndexedState, RECORD_COLUMNS } from './conditions.ts';

@@ -1,6 +1,5 @@
 // The thread in which SQLite runs, so that no fsync ever blocks the event loop.
 // Invariant: one answer per request, in the order of the requests; so neither carries a number.
-// Never here: SQL.
 
 import { parentPort, workerData } from 'node:worker_threads';
 import type { RangeQuery } from '../../../core/contract/effect.ts';

@@ -1,7 +1,7 @@
 // A store in a SQLite file. This side only packs and unpacks; the database lives in a thread.
 // Packing to flat rows of text here costs this thread 3 µs a record and the whole machine half of
 // what structured clones of records cost.
-// Invariant: answers come in the order of requests. Never here: SQL.
+// Invariant: answers come in the order of requests.
 
 import { Worker } from 'node:worker_threads';
 import type { Loaded } from '../../../core/contract/input.ts';

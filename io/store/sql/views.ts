@@ -1,7 +1,7 @@
 // Views for operators: the records as plain tables, so that "what expires this week" is one SELECT
 // against any node's database. Described once; each dialect says how it reads a field.
 // Invariant: read-only conveniences; of the program only the searches of operators read them, and a record
-// of odd shape shows as NULLs and breaks nothing. Never here: tables.
+// of odd shape shows as NULLs and breaks nothing.
 
 export type Dialect = 'sqlite' | 'postgres' | 'mariadb';
 

@@ -1,5 +1,5 @@
 // The contract's cases about keeping: what is committed is kept whole, exactly and for good.
-// Invariant: no case knows which adapter it runs on. Never here: SQL, files.
+// Invariant: no case knows which adapter it runs on.
 
 import * as assert from 'uvu/assert';
 import type { Json } from '../../../core/lib/json.ts';

@@ -1,5 +1,5 @@
 // The contract's failure cases: what every store refuses, and how it stays refused.
-// Invariant: no case knows which adapter it runs on. Never here: SQL, files.
+// Invariant: no case knows which adapter it runs on.
 
 import * as assert from 'uvu/assert';
 import { MAX_FIELDS_BYTES, MAX_PAGE_RECORDS } from '../row.ts';

@@ -1,5 +1,5 @@
 // Records, batches and small checks that the contract's cases share.
-// Invariant: nothing here knows which adapter is tested. Never here: cases.
+// Invariant: nothing here knows which adapter is tested.
 
 import * as assert from 'uvu/assert';
 import type { Selection } from '../../../core/record/columns.ts';

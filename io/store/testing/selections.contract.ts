@@ -1,5 +1,5 @@
 // The contract's cases about finding: selections, order and pages.
-// Invariant: no case knows which adapter it runs on. Never here: SQL, files.
+// Invariant: no case knows which adapter it runs on.
 
 import * as assert from 'uvu/assert';
 import { columnsOf, type Selection } from '../../../core/record/columns.ts';

@@ -1,5 +1,5 @@
 // What every store must do, as one suite that each adapter runs against its own database.
-// Invariant: no case knows which adapter it runs on. Never here: the cases themselves.
+// Invariant: no case knows which adapter it runs on.
 
 import { suite } from 'uvu';
 import type { Store } from '../store.ts';

@@ -1,6 +1,5 @@
 // Databases on real servers for tests: each is fresh, and dropped after. Where the servers are is
 // said by the environment; without it their tests are skipped, and say so.
-// Never here: what is tested.
 
 import { randomBytes } from 'node:crypto';
 import { type Connection, createConnection } from 'mariadb';

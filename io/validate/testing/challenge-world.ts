@@ -1,6 +1,5 @@
 // A small internet on loopback for tests: a DNS server, an HTTP and an HTTPS server, and validators
-// pointed at them with short times. Invariant: closing the world leaves nothing listening. Never
-// here: what a validator is expected to say.
+// pointed at them with short times. Invariant: closing the world leaves nothing listening.
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';

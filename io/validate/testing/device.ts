@@ -1,6 +1,5 @@
 // Devices for tests, and their makers: CAs that are thrown away, and attestation objects as Apple's and
-// smallstep's programs send them. Invariant: what is not asked to be wrong is right. Never here: keys of
-// real devices.
+// smallstep's programs send them. Invariant: what is not asked to be wrong is right.
 
 import { hash, type KeyObject, sign } from 'node:crypto';
 import { toUtf8 } from '../../../core/lib/bytes.ts';

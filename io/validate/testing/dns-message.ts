@@ -1,6 +1,5 @@
 // DNS messages for tests (RFC 1035 §4, CAA: RFC 8659 §4.1): reads a question, writes an answer.
 // Invariant: names are written without compression, so an answer's octets follow from its records.
-// Never here: sockets, which records exist.
 
 export interface CaaData {
   readonly flags: number;

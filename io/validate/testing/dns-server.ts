@@ -1,6 +1,6 @@
 // A DNS server for tests, on loopback, over UDP and TCP at one port. It answers as a recursor
 // would, from records that a test sets and deletes at any time. Invariant: every answer shows the
-// records of that moment. Never here: forwarding; an unknown name does not exist.
+// records of that moment.
 
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { createServer, type Server, type Socket } from 'node:net';

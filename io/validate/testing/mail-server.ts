@@ -1,5 +1,5 @@
 // A mail server for tests, on loopback (RFC 5321): it takes every mail, and keeps it as it came.
-// Invariant: it sends nothing anywhere. Never here: what mails say.
+// Invariant: it sends nothing anywhere.
 
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';

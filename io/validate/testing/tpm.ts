@@ -1,6 +1,5 @@
 // A TPM for tests: a key that it made, and what it certifies of it (TPM 2.0 Library, Part 2: §10.12,
-// §11.3, §12.2). Invariant: what is not asked to be wrong is right. Never here: how such structures are
-// read.
+// §11.3, §12.2). Invariant: what is not asked to be wrong is right.
 
 import { hash, type KeyObject, sign } from 'node:crypto';
 import { objectIdentifier, sequence, TAG } from '../../crypto/der.ts';

@@ -1,4 +1,4 @@
-// Runs a command line in this process and keeps what it writes. Never here: expectations.
+// Runs a command line in this process and keeps what it writes.
 
 import type { World } from '../command.ts';
 import { runCommandLine } from '../run.ts';

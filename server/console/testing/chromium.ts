@@ -1,6 +1,6 @@
 // A Chromium without a window, for tests of pages: it goes to addresses, runs expressions in the page and
 // remembers what went wrong there. Spoken to over a pipe (the DevTools protocol), so it needs no package.
-// Invariant: it visits only what a test names, and its profile is gone with it. Never here: expectations.
+// Invariant: it visits only what a test names, and its profile is gone with it.
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
