@@ -7,7 +7,15 @@ import { first } from '../record/lattice.ts';
 import type { Record } from '../record/record.ts';
 import { type Ask, type Page, pageToJson, readPage } from './page.ts';
 import { askOf, receive } from './receive.ts';
-import { dropPull, emptyReplica, expire, stall, vectorOf, write } from './replica.ts';
+import {
+  dropPull,
+  emptyReplica,
+  expire,
+  pullEverything,
+  stall,
+  vectorOf,
+  write,
+} from './replica.ts';
 import { serve } from './serve.ts';
 import { Cluster, type Node, settleAt } from './testing/cluster.ts';
 import { HASH } from './testing/hash.ts';
@@ -239,6 +247,24 @@ test('a peer that never ends the reconciliation of deletions holds up others for
   let pages = 0;
   while (take(cluster, node, 'c', fromC) === 'waits') assert.ok(++pages < 1000);
   assert.ok(pages > 10, `${pages} pages`);
+});
+
+test('a fetch of everything deletes nothing by the word of a peer that is restored meanwhile', () => {
+  const left = [true, false].map((isRestored) => {
+    const cluster = new Cluster(1);
+    const node = cluster.nodes[0]!;
+    cluster.put(node, 'operator', 'o', { made: first(AT, 'o') });
+    cluster.keep(node, pullEverything(node.state, 'p'));
+    const take = (parts: Partial<Page>): void => {
+      const page = pageOf({ chain: askOf(node.state, 'p').chain, ...parts });
+      cluster.commit(node, receive(node.state, cluster.view(node), HASH, 'p', page, 0));
+    };
+    const vector = vectorOf(node.state);
+    take({ floor: vector, listing: { after: null, through: null, vector, records: [] } });
+    take({ floor: isRestored ? new Map() : vector, complete: complete(...vector) });
+    return node.records.size;
+  });
+  assert.equal(left, [1, 0]);
 });
 
 test.run();

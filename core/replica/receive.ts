@@ -15,6 +15,7 @@ import { type Ask, type Listing, type Page, type Position, sameCursor } from './
 import {
   compareDay,
   dropPull,
+  newListing,
   type Pull,
   type ReplicaState,
   type ReplicaUpdate,
@@ -101,7 +102,9 @@ export function receive(
   for (const record of taken) merging.take(record);
   const merged = merging.outcome(hash);
   if (taken.length < incoming.length) return { ...merged, result: 'waits', agrees: undefined };
-  const listed = range ? listedThrough(merged.state, peer, range.through, gone) : merged.state;
+  const listed = range
+    ? listedThrough(merged.state, peer, page, range.through, gone)
+    : merged.state;
   const lastDay = Math.floor(expiredMs / DAY_MS) + DAYS_AHEAD;
   const followed = follow(listed, peer, page, lastDay);
   const ended = removal(followed.state, hash, followed.mayRemove ? doomed : []);
@@ -127,7 +130,7 @@ function follow(state: ReplicaState, peer: string, page: Page, lastDay: number):
   const vector = vectorOf(state);
   if (!coversAll(vector, page.base) || !continues(pull, page)) return stay;
   const listing = isFetch ? (pull?.listing ?? null) : null;
-  if (listing !== null && !coversAll(page.floor, listing.floor)) {
+  if (listing !== null && !coversAll(page.floor, listing.shown)) {
     // The peer was restored meanwhile: what it had deleted it may hold again, and no event says so.
     return { ...follow(withListing(state, peer, null), peer, page, lastDay), mayRemove: false };
   }
@@ -185,9 +188,7 @@ function onward(state: ReplicaState, peer: string, page: Page, misses: boolean):
     cursor: page.next,
     chain: isNew ? `${state.boot}.${state.chains + 1}` : before.chain,
     everything: before?.everything ?? false,
-    listing: mustList
-      ? { floor: page.floor, after: null, done: false, gone: [], waits: 0 }
-      : (before?.listing ?? null),
+    listing: mustList ? newListing(page.floor) : (before?.listing ?? null),
   };
   const pulls = new Map(state.pulls).set(peer, pull);
   return { ...state, pulls, chains: state.chains + 1 };
@@ -255,10 +256,12 @@ function rangeOf(
 function listedThrough(
   state: ReplicaState,
   peer: string,
+  { floor }: Page,
   through: Position,
   gone: readonly RecordKey[],
 ): ReplicaState {
-  return withListing(state, peer, { after: through, done: through === null, gone });
+  const shown = joinVectors(state.pulls.get(peer)!.listing!.shown, floor);
+  return withListing(state, peer, { after: through, done: through === null, gone, shown });
 }
 
 /** Listing order: kind, then id; the beginning is before everything. */

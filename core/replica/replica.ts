@@ -49,6 +49,8 @@ export interface Pull {
   readonly listing: {
     /** The peer's floor when it began, which it therefore makes good for. */
     readonly floor: VersionVector;
+    /** The highest floor that its pages have shown: `gone` rests on it. */
+    readonly shown: VersionVector;
     readonly after: Position;
     readonly done: boolean;
     /** Own records that were deleted, as the listing shows; removed when the vector moves. */
@@ -276,9 +278,14 @@ export function pullEverything(before: ReplicaState, peer: string): ReplicaState
   const state = waitTurn(before, peer, true);
   if (reconciler(state) !== undefined) return state;
   const chains = state.chains + 1;
-  const listing = { floor: EMPTY_VECTOR, after: null, done: false, gone: [], waits: 0 };
+  const listing = newListing(EMPTY_VECTOR);
   const pull: Pull = { cursor: null, chain: `${state.boot}.${chains}`, everything: true, listing };
   return { ...state, chains, pulls: new Map(state.pulls).set(peer, pull) };
+}
+
+/** A reconciliation of deletions that begins at this floor of the peer. */
+export function newListing(floor: VersionVector): Pull['listing'] {
+  return { floor, shown: floor, after: null, done: false, gone: [], waits: 0 };
 }
 
 function deletedMs(tombstone: Record): number {
