@@ -247,6 +247,7 @@ function asked(
   const peer = { name: input.from, isAnswer: false };
   const { exchange, from, ask, push } = input;
   if (push === null) {
+    cluster.rounds.called(from, tx.now.monoMs);
     return { peer: { ...answerAsk(tx, cluster, exchange, from, ask), ...peer } };
   }
   // What was handed over is merged first; then the answer is made of the state after it.

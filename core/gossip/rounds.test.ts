@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { EMPTY_VECTOR } from '../replica/version-vector.ts';
-import { BURST, CALM_MS, DEBOUNCE_MS, Rounds } from './rounds.ts';
+import { AWAITED_MS, BURST, CALM_MS, DEBOUNCE_MS, Rounds } from './rounds.ts';
 
 const PEERS = ['b', 'c', 'd', 'e'];
 
@@ -182,6 +182,29 @@ test('under steady load peers are told at a calm pace, and at once again after a
   const waits = waitsAfter([...Array(20).fill(0), CALM_MS]);
   assert.is(waits.pop(), DEBOUNCE_MS);
   assert.equal(new Set(waits.slice(BURST + 2)), new Set([CALM_MS]));
+});
+
+test('under steady load a peer that keeps calling is not called, until its call is overdue', () => {
+  const schedule = new Rounds({ peers: ['b', 'c'], intervalMs: 3_600_000, fanOut: 0 }, 1);
+  const vector = new Map([['a.1', 5]]);
+  let [monoMs, calledMs] = [0, 0];
+  const next = (): string => {
+    monoMs = schedule.nextMonoMs;
+    const due = schedule.due(monoMs, vector).toSorted();
+    for (const peer of due) schedule.answered(peer, monoMs);
+    return due.join();
+  };
+  next();
+  const told = Array.from({ length: 20 }, () => {
+    calledMs = monoMs;
+    schedule.called('b', monoMs);
+    schedule.hurry(monoMs);
+    return next();
+  });
+  assert.equal(new Set(told.slice(0, BURST)), new Set(['b,c']));
+  assert.equal(new Set(told.slice(BURST + 1)), new Set(['c']));
+  assert.equal([next(), monoMs], ['b', calledMs + AWAITED_MS]);
+  assert.ok(schedule.nextMonoMs > 1_000_000, 'then nothing is due before the next round');
 });
 
 test('a write that is to be told when a round begins is not forgotten', () => {

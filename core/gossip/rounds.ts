@@ -3,7 +3,7 @@
 // starting: it is asked again soon, then after longer and longer pauses, and at once when it is heard.
 // Also what each peer was last heard to have seen.
 // Invariant: at most one ask per peer is under way, and no peer is left out for longer than a
-// rotation. Never here: what is asked.
+// rotation.
 
 import { assert } from '../lib/assert.ts';
 import { coversAll, type VersionVector } from '../replica/version-vector.ts';
@@ -18,7 +18,12 @@ export interface RoundOptions {
 /** How long after a write peers are told of it: long enough to gather what comes together. */
 export const DEBOUNCE_MS = 20;
 /** Under steady load they are told this often, which leaves time for all to have it within 300 ms. */
-export const CALM_MS = 225;
+export const CALM_MS = 200;
+/**
+ * A call carries records both ways, so of two busy nodes only one has to make it. The other waits so
+ * long for the next one before it calls itself.
+ */
+export const AWAITED_MS: number = CALM_MS + 50;
 /** So many times they may be told ahead of that pace: the writes of one order are no load yet. */
 export const BURST = 4;
 /** For how long a peer that did not answer is left alone; each time that it fails again, twice as long. */
@@ -68,6 +73,9 @@ export class Rounds {
   #hurriedMonoMs = Number.POSITIVE_INFINITY;
   /** When the next telling would be due, had all before it kept the pace. */
   #pacedMonoMs = 0;
+  /** Until when the next call of each peer is waited for, and whose is waited for with news. */
+  readonly #callsMonoMs = new Map<string, number>();
+  readonly #awaited = new Set<string>();
 
   /** `seed`: any 32 bits, so that nodes do not march in step. */
   constructor(options: RoundOptions, seed: number) {
@@ -83,6 +91,8 @@ export class Rounds {
     for (const { againMonoMs } of this.#peers.values()) {
       if (againMonoMs !== undefined) nextMonoMs = Math.min(nextMonoMs, againMonoMs);
     }
+    for (const name of this.#awaited)
+      nextMonoMs = Math.min(nextMonoMs, this.#callsMonoMs.get(name)!);
     return nextMonoMs;
   }
 
@@ -119,6 +129,11 @@ export class Rounds {
     else this.heard(name, monoMs, undefined);
   }
 
+  /** A peer has called, and was answered with what it lacked. */
+  called(name: string, monoMs: number): void {
+    if (this.#peers.has(name)) this.#callsMonoMs.set(name, monoMs + AWAITED_MS);
+  }
+
   /** Something is new: who did not answer may be there by now, and is asked at once. */
   lookAgain(): void {
     for (const [name, peer] of this.#peers) {
@@ -145,7 +160,9 @@ export class Rounds {
   keep(names: readonly string[]): void {
     const wanted = new Set(names);
     if (names.some((name) => !this.#peers.has(name))) this.#nextMonoMs = 0;
-    for (const name of this.#peers.keys()) if (!wanted.has(name)) this.#peers.delete(name);
+    for (const known of [this.#peers, this.#callsMonoMs, this.#awaited]) {
+      for (const name of known.keys()) if (!wanted.has(name)) known.delete(name);
+    }
     for (const name of wanted) if (!this.#peers.has(name)) this.#peers.set(name, FRESH);
     this.#rotation = this.#rotation.filter((name) => wanted.has(name));
   }
@@ -165,7 +182,16 @@ export class Rounds {
     const again = [...this.#peers].flatMap(([name, { againMonoMs = Number.POSITIVE_INFINITY }]) => {
       return monoMs >= againMonoMs && this.ask(name, monoMs) ? [name] : [];
     });
-    return [...again, ...this.#inTurn(monoMs, vector)];
+    return [...again, ...this.#inTurn(monoMs, vector), ...this.#overdue(monoMs, vector)];
+  }
+
+  /** Those whose call was waited for in vain. */
+  #overdue(monoMs: number, vector: VersionVector): readonly string[] {
+    return [...this.#awaited].filter((name) => {
+      if (monoMs < this.#callsMonoMs.get(name)!) return false;
+      this.#awaited.delete(name);
+      return !this.#covers(name, vector) && this.#askOrRemember(name, monoMs);
+    });
   }
 
   /** Those of a round that is due, or those to be told of a write. */
@@ -231,7 +257,14 @@ export class Rounds {
     // One that was made up for after a slow answer puts off the next by no more than any other.
     const latestMonoMs = monoMs + BURST * CALM_MS;
     this.#pacedMonoMs = Math.min(Math.max(this.#pacedMonoMs, monoMs), latestMonoMs) + CALM_MS;
-    return this.#shuffled().filter((name) => !this.#covers(name, vector));
+    const isSteady = this.#pacedMonoMs > latestMonoMs + CALM_MS / 2;
+    this.#awaited.clear();
+    return this.#shuffled().filter((name) => {
+      if (this.#covers(name, vector)) return false;
+      const isAwaited = isSteady && monoMs < (this.#callsMonoMs.get(name) ?? 0);
+      if (isAwaited) this.#awaited.add(name);
+      return !isAwaited;
+    });
   }
 
   #covers(name: string, vector: VersionVector): boolean {
