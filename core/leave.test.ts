@@ -27,15 +27,39 @@ function clusterOf(names: readonly string[]): Cluster {
   return cluster;
 }
 
+function certificatesOn({ rigs }: Cluster): number[] {
+  return [...rigs.values()].map((rig) => rig.select({ kind: 'certificate', limit: 9 }).length);
+}
+
+function leave(rig: Rig): unknown {
+  return JSON.parse(String(rig.administer({ kind: 'leave' })?.body));
+}
+
 test('a node that has no work to leave hands over its last records all the same', () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   issue(cluster.rig('a'), 'last.test');
-  const held = (name: string): number =>
-    cluster.rig(name).select({ kind: 'certificate', limit: 9 }).length;
-  assert.equal(['b', 'c'].map(held), [0, 0]);
-  const { body } = cluster.rig('a').administer({ kind: 'leave' })!;
-  assert.equal(JSON.parse(String(body)), { left: 0 });
-  assert.equal(['b', 'c'].map(held), [1, 1]);
+  assert.equal(certificatesOn(cluster), [1, 0, 0]);
+  assert.equal(leave(cluster.rig('a')), { left: 0 });
+  assert.equal(certificatesOn(cluster), [1, 1, 1]);
+});
+
+test('members that did not answer before are tried once more, and named if that fails', () => {
+  const cluster = new Cluster(['a', 'b', 'c']);
+  issue(cluster.rig('a'), 'last.test');
+  cluster.split(['a'], ['b'], ['c']);
+  cluster.run(30);
+  cluster.split(['a', 'b'], ['c']);
+  assert.equal(leave(cluster.rig('a')), { left: 0, lacking: ['http://c'] });
+  assert.equal(certificatesOn(cluster), [1, 1, 0]);
+});
+
+test('what a node wrote before it was killed is handed over when it is started and stopped', () => {
+  const cluster = new Cluster(['a', 'b', 'c']);
+  issue(cluster.rig('a'), 'last.test');
+  const { database, facts } = cluster.rig('a');
+  cluster.restart('a', { database, facts });
+  assert.equal(leave(cluster.rig('a')), { left: 0 });
+  assert.equal(certificatesOn(cluster), [1, 1, 1]);
 });
 
 test('when the node that writes stops in order, another one goes on within seconds', () => {

@@ -3,13 +3,14 @@
 // take that over at once, and not when its leases lapse. Challenges stay: some are a mail that was sent.
 // And it hands over all that it has written: clients go on at other nodes, and this one may never come back.
 // Invariant: it ends in time. If nobody hears of it, or an older version does, the leases lapse as
-// those of a node that has died. Never here: stopping.
+// those of a node that has died.
 
 import type { Cluster } from './cluster/cluster.ts';
 import type { WebResponse } from './contract/effect.ts';
 import { LIMITS } from './contract/limits.ts';
 import type { Keeper } from './issuance-log/work.ts';
 import type { RecordKey } from './record/record.ts';
+import { vectorOf } from './replica/replica.ts';
 import { covers, EMPTY_VECTOR } from './replica/version-vector.ts';
 import { done } from './step/command-answer.ts';
 import type { Transaction } from './step/transaction.ts';
@@ -21,7 +22,10 @@ interface Leaving {
   readonly untilMonoMs: number;
 }
 
-/** Answers once all members that can be reached have all its events, or after some time. */
+/**
+ * Answers once all members that can be reached have all its events, or after some time; `lacking` has the
+ * URLs of those that do not.
+ */
 export function leave(
   tx: Transaction,
   keeper: Keeper | undefined,
@@ -29,17 +33,26 @@ export function leave(
 ): { readonly response: WebResponse } | { readonly wait: { key: RecordKey; ms: number } } {
   const { memory, now, replica } = tx;
   if (cluster === undefined || cluster.membership.isRemoved) return { response: done({ left: 0 }) };
-  memory.note ??= {
-    left: giveBack(tx, keeper, cluster),
-    untilMonoMs: now.monoMs + LIMITS.leaveMs,
-  } satisfies Leaving;
-  const { left, untilMonoMs } = memory.note as Leaving;
   const { membership, rounds, catchUp } = cluster;
-  const last = { origin: replica.origin, seq: replica.seq + tx.drafts.size };
-  const isKnown = membership.peers.every((peer) => {
-    return !rounds.isReachable(peer) || covers(rounds.seenBy(peer) ?? EMPTY_VECTOR, last);
+  if (memory.note === undefined) {
+    const left = giveBack(tx, keeper, cluster);
+    memory.note = { left, untilMonoMs: now.monoMs + LIMITS.leaveMs } satisfies Leaving;
+    // There is no later for those who did not answer the last time.
+    rounds.lookAgain();
+  }
+  const { left, untilMonoMs } = memory.note as Leaving;
+  // Also those of its earlier processes, and those that this step is about to make.
+  const prefix = `${membership.self.node}.`;
+  const own = new Map([...vectorOf(replica)].filter(([origin]) => origin.startsWith(prefix)));
+  own.set(replica.origin, replica.seq + tx.drafts.size);
+  const behind = membership.peers.filter((peer) => {
+    const seen = rounds.seenBy(peer) ?? EMPTY_VECTOR;
+    return [...own].some(([origin, seq]) => !covers(seen, { origin, seq }));
   });
-  if (isKnown || now.monoMs >= untilMonoMs) return { response: done({ left }) };
+  if (behind.length === 0) return { response: done({ left }) };
+  if (now.monoMs >= untilMonoMs || !behind.some((peer) => rounds.isReachable(peer))) {
+    return { response: done({ left, lacking: behind.map((peer) => membership.urlOf(peer)) }) };
+  }
   // A wave calls them at once, also from a node that begins no rounds.
   return { wait: { key: catchUp.enter(), ms: untilMonoMs - now.monoMs } };
 }

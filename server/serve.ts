@@ -276,15 +276,10 @@ async function serveFrom(
     stopMeasuring();
     duty();
     issuanceLog.close();
-    // Other nodes serve in the place of one that they cannot reach: first they get what it has.
-    const left = engine.leave();
-    await Promise.all([
-      ...[servers.acme, servers.ca].map((server) => drain(server, DRAIN_MS)),
-      ...[servers.admin, servers.gossip].map((server) => left.then(() => drain(server, DRAIN_MS))),
-    ]);
+    await withdraw(engine, servers, log);
     views.refusals.close();
     await audit.close();
-    // Once more, for what the last requests and the audit log have written since.
+    // Once more, for what operators and the audit log have written since.
     await engine.leave();
     // First the engine: a probe that is cut short must not be written down as a failure.
     await Promise.all([reader.close(), statistics.close()]);
@@ -292,6 +287,16 @@ async function serveFrom(
     validator.close();
   }
   log.info('node', 'stopped');
+}
+
+/** Closes the listeners; those for other nodes last, who may have to call back for its records. */
+async function withdraw(engine: Engine, servers: Listeners, log: Log): Promise<void> {
+  const { acme, ca, admin, gossip } = servers;
+  await Promise.all([engine.leave(), drain(acme, DRAIN_MS), drain(ca, DRAIN_MS)]);
+  for (const peer of await engine.leave()) {
+    log.warn('gossip', 'a member may lack the last records of this node', { peer });
+  }
+  await Promise.all([drain(admin, DRAIN_MS), drain(gossip, DRAIN_MS)]);
 }
 
 function factsOf({ ca }: Config): CaFacts {

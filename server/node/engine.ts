@@ -97,7 +97,7 @@ export class Engine {
   #policy: Policy;
   #running: Running | undefined;
   #closed = false;
-  #leaving: Promise<unknown> | undefined;
+  #isLeaving = false;
   /** Certificates of ours that are in no database yet. */
   readonly #unrecorded: OwnCertificate[] = [];
   #fault = 'starting';
@@ -131,7 +131,7 @@ export class Engine {
   /** Undefined when the node is ready, else why it is not. */
   get fault(): string | undefined {
     if (this.#running === undefined) return this.#fault;
-    return this.#leaving ? 'stopping' : (this.#running.node.unready ?? this.#clockFault);
+    return this.#isLeaving ? 'stopping' : (this.#running.node.unready ?? this.#clockFault);
   }
 
   /** What the database or the peers said, for operators: it names hosts, and is nothing for clients. */
@@ -161,7 +161,7 @@ export class Engine {
     if (cluster === undefined) return 'alone';
     if (this.#running?.membership === undefined) return 'stopped';
     const { driver, membership } = this.#running;
-    return { driver, leaving: this.#leaving, settings: cluster.settings, ...membership };
+    return { driver, isLeaving: this.#isLeaving, settings: cluster.settings, ...membership };
   };
 
   /** What operators are answered with. */
@@ -217,10 +217,11 @@ export class Engine {
     this.#running?.driver.submit({ kind: 'configure', policy: current, peers });
   }
 
-  /** The node is about to stop: others get its work and its records, and keep their requests. */
-  async leave(): Promise<void> {
-    this.#leaving = this.#running?.driver.administer({ kind: 'leave' });
-    await this.#leaving;
+  /** Before a stop others get its work and its records: the URLs of those that lack some still. */
+  async leave(): Promise<readonly string[]> {
+    this.#isLeaving = true;
+    const response = await this.#running?.driver.administer({ kind: 'leave' });
+    return JSON.parse(String(response?.body ?? '{}')).lacking ?? [];
   }
 
   /** Finishes what was acknowledged and lets go of the database. */

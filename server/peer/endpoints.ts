@@ -37,8 +37,8 @@ export interface PeerSide {
     'asked' | 'request' | 'redeemAsked' | 'pollAsked' | 'introduced' | 'administer'
   >;
   readonly calls: Pick<Calls, 'met' | 'fault'>;
-  /** Of a node that stops: settles when the others have what it wrote. */
-  readonly leaving: Promise<unknown> | undefined;
+  /** The node is about to stop. */
+  readonly isLeaving: boolean;
   readonly clusterSecret: Uint8Array;
   /** What all nodes have in common, for one that is to join them. */
   readonly settings: () => SharedSettings;
@@ -114,15 +114,15 @@ async function answerFast(
 
 /** Answers a request as if its client had come here; nobody waits any more when the caller hangs up. */
 function answerRequest(
-  { driver, calls, leaving }: PeerSide,
+  { driver, calls, isLeaving }: PeerSide,
   { socket }: Caller,
   from: string,
   { target, isSpent, body, client }: Extract<FastCall, { kind: 'relay' }>,
 ): Promise<Relayed | Unanswered> {
   // Its clock is the one that is wrong.
   if (calls.fault !== undefined) return Promise.resolve('not taken');
-  // Not before: the client is then served where it is, and would be shown what is behind.
-  if (leaving !== undefined) return leaving.then(() => 'not taken');
+  // The client is then served where it is: first that node gets what was written here.
+  if (isLeaving) return driver.administer({ kind: 'leave' }).then(() => 'not taken');
   const plain = { method: 'POST', target, contentType: 'application/jose+json', body };
   const web = client === undefined ? plain : { ...plain, client };
   return new Promise((resolve) => {
