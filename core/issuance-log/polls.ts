@@ -198,7 +198,8 @@ function hear(
 /**
  * The voters; of two the one that is left, when the other was removed or is this node, which has forgotten
  * what it did; where most of them are gone or have forgotten it, all members who keep the log, but for
- * those that know as little, such as nodes that have joined together.
+ * those that know as little, such as nodes that have joined together. Nor do these count where several
+ * voters were removed: of the majority that chose the batch a single one may be left.
  */
 function judgesOf(
   { membership }: Cluster,
@@ -212,9 +213,12 @@ function judgesOf(
   const [gone] = votes.voters.filter((voter) => !present.includes(voter));
   const isLeft = votes.voters.length === 2 && present.length === 1;
   if (isLeft && (gone === node || membership.removed.has(gone!))) return present;
-  if (present.length * 2 > votes.voters.length) return votes.voters;
-  const members = [...keepers].filter((keeper) => membership.members.has(keeper));
-  return [node, ...members.filter((keeper) => !inquiry.isIgnorant(keeper))];
+  const mayKnow = (other: string): boolean => {
+    return membership.members.has(other) && !inquiry.isIgnorant(other);
+  };
+  if (present.length * 2 <= votes.voters.length) return [node, ...[...keepers].filter(mayKnow)];
+  const removed = votes.voters.filter((voter) => membership.removed.has(voter));
+  return votes.voters.filter((voter) => removed.length < 2 || voter === node || mayKnow(voter));
 }
 
 /** The other node was given another key or name of the log: said once for each. */

@@ -70,4 +70,33 @@ test('a new node does not wait for the word of members that were removed since i
   assert.equal(entriesOf(cluster.rig('e')), entriesOf(cluster.rig('b')));
 });
 
+for (const count of [3, 4, 5, 6, 7]) {
+  test(`of ${count} voters a majority is enough, though those who chose the last batch are removed`, () => {
+    const all = [...'abcdefg'].slice(0, count);
+    const most = Math.floor(count / 2) + 1;
+    const [removed, left] = [all.slice(0, count - most), all.slice(count - most)];
+    const cluster = new Cluster(all, { policy: { log: LOG } });
+    cluster.run(6);
+    const client = new Client(cluster.rig('a'));
+    client.register();
+    cluster.split(all.slice(0, most), all.slice(most));
+    client.certificate(['a.example.com']);
+    cluster.run(6);
+    const witness = cluster.rig(left[0]!);
+    const chosen = entriesOf(witness);
+    assert.ok(chosen.length > entriesOf(cluster.rig(all.at(-1)!)).length);
+    for (const node of removed) {
+      cluster.stop(node);
+      witness.administer({ kind: 'remove', node });
+    }
+    cluster.mend();
+    cluster.run(200);
+    assert.ok(
+      entriesOf(witness).length > chosen.length,
+      'the next batch names the voters that are left',
+    );
+    for (const node of left) assert.equal(entriesOf(cluster.rig(node)), entriesOf(witness), node);
+  });
+}
+
 test.run();

@@ -25,7 +25,8 @@ export function watchSlot(tx: Transaction, log: IssuanceLog, { leases }: Cluster
 
 /**
  * Whether this node may write. Where nobody has written for long, it also may if a client waits for an
- * order that it has made: that is one node, so they do not all begin at once.
+ * order that it has made: that is one node, so they do not all begin at once. The only voter always may:
+ * whoever else holds the slot is further on, and needs it there.
  */
 export function holdsSlot(tx: Transaction, log: IssuanceLog, { leases }: Cluster): boolean {
   const { kind, id } = slotKey(log);
@@ -33,6 +34,7 @@ export function holdsSlot(tx: Transaction, log: IssuanceLog, { leases }: Cluster
   const { monoMs } = tx.now;
   if (monoMs < log.awayMonoMs) return false;
   if (lease === undefined || leases.isHeld(lease, monoMs)) return true;
+  if (log.slot!.votes.voters.length === 1) return true;
   const own = tagOf(log.slot!.node);
   const isAwaited = log.orders.first(log.orders.size).some((name) => {
     return orderIn(name)?.startsWith(own) === true;
