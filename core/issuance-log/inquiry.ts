@@ -3,6 +3,9 @@
 // nodes than behind any other. Who has accepted it or has it in its log does; this node itself would.
 // So a member that lies needs one that does not, unless all others are away or know less; where the log has
 // three voters or fewer it can then do what it could do by voting falsely.
+// Voters that were removed may have chosen it, and cannot say so. This node makes up for one of them, and the
+// others are counted for it: or those who are left, a majority, could wait for ever. Where they are a bare
+// majority, one witness is then enough.
 // Invariant: all who were asked have answered, or failed to.
 
 import type { Batch } from './votes.ts';
@@ -47,17 +50,20 @@ export class Inquiry {
     return new Set(words.map(({ digest }) => digest)).size > 1;
   }
 
-  /** The batch that was chosen, if that is certain enough. `judges`: whose word counts. */
-  outcome(judges: readonly string[], own: string): Batch | undefined {
-    const behind = new Map<string, string[]>();
+  /** The batch that was chosen, if that is certain enough. `judges`: whose word counts; so many are `removed`. */
+  outcome(judges: readonly string[], own: string, removed: number): Batch | undefined {
+    const behind = new Map<string, number>();
     for (const [from, { digest }] of this.#words) {
-      if (judges.includes(from)) behind.set(digest, [...(behind.get(digest) ?? []), from]);
+      if (judges.includes(from)) behind.set(digest, (behind.get(digest) ?? 0) + 1);
     }
-    const [most, next] = [...behind].sort(([, a], [, b]) => b.length - a.length);
-    if (!this.isOver || most === undefined || most[1].length === next?.[1].length) return undefined;
-    const [digest, nodes] = most;
-    const count = nodes.length + (judges.includes(own) ? 1 : 0);
-    if (count * 2 <= judges.length) return undefined;
-    return [...this.#words.values()].find((word) => word.digest === digest && word.batch)?.batch;
+    const words = [...this.#words.values()];
+    const rivals = [...behind].map(([digest, count]) => {
+      const batch = words.find((word) => word.digest === digest && word.batch)?.batch;
+      return { batch, count: batch === undefined ? count : count + Math.max(removed - 1, 0) };
+    });
+    const [most, next] = rivals.sort((a, b) => b.count - a.count);
+    if (!this.isOver || most === undefined || most.count === next?.count) return undefined;
+    const count = most.count + (judges.includes(own) ? 1 : 0);
+    return count * 2 > judges.length ? most.batch : undefined;
   }
 }

@@ -184,7 +184,8 @@ function hear(
   if (!inquiry.isOver) return;
   const { place } = inquiry;
   const judges = judgesOf(cluster, log, inquiry);
-  const batch = place === log.size ? inquiry.outcome(judges, log.slot!.node) : null;
+  const removed = judges.filter((judge) => cluster.membership.removed.has(judge)).length;
+  const batch = place === log.size ? inquiry.outcome(judges, log.slot!.node, removed) : null;
   if (batch) {
     advance(tx, log, { kind: 'learned', place, batch });
     tx.mark('a node learned what stands in the log');
@@ -198,8 +199,7 @@ function hear(
 /**
  * The voters; of two the one that is left, when the other was removed or is this node, which has forgotten
  * what it did; where most of them are gone or have forgotten it, all members who keep the log, but for
- * those that know as little, such as nodes that have joined together. Nor do these count where several
- * voters were removed: of the majority that chose the batch a single one may be left.
+ * those that know as little, such as nodes that have joined together.
  */
 function judgesOf(
   { membership }: Cluster,
@@ -213,12 +213,9 @@ function judgesOf(
   const [gone] = votes.voters.filter((voter) => !present.includes(voter));
   const isLeft = votes.voters.length === 2 && present.length === 1;
   if (isLeft && (gone === node || membership.removed.has(gone!))) return present;
-  const mayKnow = (other: string): boolean => {
-    return membership.members.has(other) && !inquiry.isIgnorant(other);
-  };
-  if (present.length * 2 <= votes.voters.length) return [node, ...[...keepers].filter(mayKnow)];
-  const removed = votes.voters.filter((voter) => membership.removed.has(voter));
-  return votes.voters.filter((voter) => removed.length < 2 || voter === node || mayKnow(voter));
+  if (present.length * 2 > votes.voters.length) return votes.voters;
+  const members = [...keepers].filter((keeper) => membership.members.has(keeper));
+  return [node, ...members.filter((keeper) => !inquiry.isIgnorant(keeper))];
 }
 
 /** The other node was given another key or name of the log: said once for each. */

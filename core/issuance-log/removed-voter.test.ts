@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert';
 import { Client } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import type { Rig } from '../testing/rig.ts';
+import { Inquiry } from './inquiry.ts';
 import { batchesFrom, entriesOfTile } from './rows.ts';
 
 const LOG = { id: 'log', founder: 'a', intervalMs: 1000 };
@@ -98,5 +99,51 @@ for (const count of [3, 4, 5, 6, 7]) {
     for (const node of left) assert.equal(entriesOf(cluster.rig(node)), entriesOf(witness), node);
   });
 }
+
+test('voters that have accepted another batch learn the chosen one from its last witness', () => {
+  const cluster = new Cluster([...'abcde'], { policy: { log: LOG } });
+  cluster.run(6);
+  cluster.drops = (_, to, message) => {
+    const isAccept = message.kind === 'poll' && JSON.stringify(message).includes('"entries"');
+    if (isAccept && to === 'b') cluster.split([...'ab'], [...'cde']);
+    return false;
+  };
+  issue(cluster.rig('a'), 'a.example.com');
+  cluster.run(3);
+  cluster.drops = () => false;
+  issue(cluster.rig('c'), 'c.example.com');
+  cluster.run(200);
+  assert.ok(entriesOf(cluster.rig('c')).length > entriesOf(cluster.rig('a')).length);
+  for (const node of 'de') {
+    cluster.stop(node);
+    cluster.rig('c').administer({ kind: 'remove', node });
+  }
+  cluster.mend();
+  cluster.run(60);
+  for (const node of 'ab') assert.equal(entriesOf(cluster.rig(node)), entriesOf(cluster.rig('c')));
+});
+
+test('a batch needs as many witnesses as must be left of the majority that chose it', () => {
+  const batch = { entries: ['x'], voters: ['a'] };
+  for (let count = 3; count <= 9; count++) {
+    const voters = [...'abcdefghi'].slice(0, count);
+    for (let removed = 1; removed * 2 < count; removed++) {
+      const asked = voters.slice(1, count - removed);
+      const outcomeWith = (witnesses: number) => {
+        const inquiry = new Inquiry(0, asked);
+        for (const [at, node] of asked.entries()) {
+          inquiry.hear(node, at < witnesses ? { digest: 'x', batch } : null);
+        }
+        return inquiry.outcome(voters, 'a', removed);
+      };
+      const least = Math.floor(count / 2) + 1 - removed;
+      assert.equal(
+        [least - 1, least].map(outcomeWith),
+        [undefined, batch],
+        `${removed} of ${count}`,
+      );
+    }
+  }
+});
 
 test.run();

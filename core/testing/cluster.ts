@@ -29,6 +29,8 @@ export class Cluster {
   #sides = new Map<string, number>();
   /** Two nodes that do not reach each other, while others reach both. */
   #apart: readonly string[] = [];
+  /** Calls that go nowhere, and of which the caller hears nothing: as behind a filter that drops packets. */
+  drops: (from: string, to: string, message: Message) => boolean = () => false;
   /** Messages delivered so far. */
   messages = 0;
 
@@ -147,6 +149,7 @@ export class Cluster {
     if (message.kind === 'tell') this.#tell(from, message);
     else {
       const to = message.url.slice(URL_PREFIX.length);
+      if (this.drops(from, to, message)) return;
       if (this.#reaches(from, to)) this.#call(from, to, message);
       else this.rig(from).submit(failureOf(message));
     }
