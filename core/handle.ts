@@ -148,7 +148,7 @@ function command(
     case 'log-status':
       return { response: logStatus(tx, held.keeper, unready) };
     case 'leave':
-      return leave(tx, held.keeper, cluster);
+      return leave(tx, held.keeper, cluster, wanted.to);
     case 'take-duty':
       return { response: takeDuty(tx, held.leases, unready) };
     case 'note-notices':

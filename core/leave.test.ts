@@ -53,11 +53,35 @@ test('members that did not answer before are tried once more, and named if that 
   assert.equal(certificatesOn(cluster), [1, 1, 0]);
 });
 
+test('a member is waited for that was being tried again when the stop began', () => {
+  const cluster = new Cluster(['a', 'b']);
+  const a = cluster.rig('a');
+  issue(a, 'last.test');
+  cluster.split(['a'], ['b']);
+  cluster.run(30);
+  for (let i = 0; i < 300 && !a.outbox.some(({ kind }) => kind === 'ask'); i++) a.advance(100);
+  cluster.mend();
+  assert.equal(leave(a), { left: 0 });
+  assert.equal(certificatesOn(cluster), [1, 1]);
+});
+
+test('the member that a client is sent to does not wait for one that is silent', () => {
+  const cluster = new Cluster(['a', 'b', 'c']);
+  const a = cluster.rig('a');
+  issue(a, 'last.test');
+  cluster.drops = (from, to) => from === 'c' || to === 'c';
+  const before = a.now.monoMs;
+  assert.is(a.administer({ kind: 'leave', to: 'b' })?.status, 200);
+  assert.equal(certificatesOn(cluster), [1, 1, 0]);
+  assert.ok(a.now.monoMs - before <= 500, `${a.now.monoMs - before} ms`);
+});
+
 test('what a node wrote before it was killed is handed over when it is started and stopped', () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   issue(cluster.rig('a'), 'last.test');
   const { database, facts } = cluster.rig('a');
   cluster.restart('a', { database, facts });
+  cluster.drops = (_, to) => to === 'a';
   assert.equal(leave(cluster.rig('a')), { left: 0 });
   assert.equal(certificatesOn(cluster), [1, 1, 1]);
 });

@@ -11,7 +11,7 @@ import { LIMITS } from './contract/limits.ts';
 import type { Keeper } from './issuance-log/work.ts';
 import type { RecordKey } from './record/record.ts';
 import { vectorOf } from './replica/replica.ts';
-import { covers, EMPTY_VECTOR } from './replica/version-vector.ts';
+import { EMPTY_VECTOR, hasNewsOf, withDot } from './replica/version-vector.ts';
 import { done } from './step/command-answer.ts';
 import type { Transaction } from './step/transaction.ts';
 
@@ -30,6 +30,7 @@ export function leave(
   tx: Transaction,
   keeper: Keeper | undefined,
   cluster: Cluster | undefined,
+  to: string | undefined,
 ): { readonly response: WebResponse } | { readonly wait: { key: RecordKey; ms: number } } {
   const { memory, now, replica } = tx;
   if (cluster === undefined || cluster.membership.isRemoved) return { response: done({ left: 0 }) };
@@ -38,23 +39,22 @@ export function leave(
     const left = giveBack(tx, keeper, cluster);
     memory.note = { left, untilMonoMs: now.monoMs + LIMITS.leaveMs } satisfies Leaving;
     // There is no later for those who did not answer the last time.
-    rounds.lookAgain();
+    if (to === undefined) rounds.lookAgain();
   }
   const { left, untilMonoMs } = memory.note as Leaving;
-  // Also those of its earlier processes, and those that this step is about to make.
-  const prefix = `${membership.self.node}.`;
-  const own = new Map([...vectorOf(replica)].filter(([origin]) => origin.startsWith(prefix)));
-  own.set(replica.origin, replica.seq + tx.drafts.size);
+  // Also the events that this step is about to make.
+  const last = { origin: replica.origin, seq: replica.seq + tx.drafts.size };
+  const vector = withDot(vectorOf(replica), last);
   const behind = membership.peers.filter((peer) => {
     const seen = rounds.seenBy(peer) ?? EMPTY_VECTOR;
-    return [...own].some(([origin, seq]) => !covers(seen, { origin, seq }));
+    return peer === (to ?? peer) && hasNewsOf(membership.self.node, vector, seen);
   });
   if (behind.length === 0) return { response: done({ left }) };
   if (now.monoMs >= untilMonoMs || !behind.some((peer) => rounds.isReachable(peer))) {
     return { response: done({ left, lacking: behind.map((peer) => membership.urlOf(peer)) }) };
   }
-  // A wave calls them at once, also from a node that begins no rounds.
-  return { wait: { key: catchUp.enter(), ms: untilMonoMs - now.monoMs } };
+  // A wave calls them at once, also from a node that begins no rounds. Its end may wait for somebody else.
+  return { wait: { key: catchUp.enter(), ms: LIMITS.waitCheckMs } };
 }
 
 /** Answers how many leases it had. */

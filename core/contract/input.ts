@@ -94,8 +94,8 @@ export type CaCommand =
 /** The shell asks whether this node does what one does for all: see core/cluster/duty.ts. */
 export type DutyCommand = { readonly kind: 'take-duty' };
 
-/** This process is about to stop: see core/issuance-log/leave.ts. */
-export type LeaveCommand = { readonly kind: 'leave' };
+/** This process is about to stop: see core/leave.ts. `to`: the only member that is waited for. */
+export type LeaveCommand = { readonly kind: 'leave'; readonly to?: string };
 
 /** How the issuance log stands: see core/issuance-log/status.ts. */
 export type LogCommand = { readonly kind: 'log-status' };

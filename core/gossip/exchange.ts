@@ -22,6 +22,7 @@ import { isNewcomer, type PageLimits, serve } from '../replica/serve.ts';
 import {
   coversAll,
   EMPTY_VECTOR,
+  hasNewsOf,
   joinVectors,
   MAX_ORIGINS,
   type VersionVector,
@@ -108,7 +109,8 @@ export function callPeer(
   // What came from others they hand over themselves, unless a round leaves some out. And while a
   // long fetch from this peer is under way, it knows better than we what it lacks.
   const lacks = seen !== null && !coversAll(seen, vectorOf(state));
-  const isOurs = lacks && (options.fanOut > 0 || state.seq > (seen.get(state.origin) ?? 0));
+  const { node } = options.membership.self;
+  const isOurs = lacks && (options.fanOut > 0 || hasNewsOf(node, vectorOf(state), seen));
   const pull = tx.replica.pulls.get(peer);
   const isFetching = pull !== undefined;
   // The peer may lack something as well, and compares contents only with what it is handed.
@@ -119,7 +121,7 @@ export function callPeer(
   const push = page === null ? null : pageToJson(page, speech);
   // A peer not heard yet in this process may know keys of ours that are given up, and then nothing
   // that it says is understood: it is told first who we are.
-  const greeting = seen === null ? pushOf(tx, options.membership.self.node) : null;
+  const greeting = seen === null ? pushOf(tx, node) : null;
   const ask = askToJson(askOf(tx.replica, peer), speech);
   const isBrief = !isRound && seen !== null && !isFetching;
   tx.emit({ kind: 'ask', peer, url, ask, push: push ?? greeting, isBrief });

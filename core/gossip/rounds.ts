@@ -137,8 +137,7 @@ export class Rounds {
   /** Something is new: who did not answer may be there by now, and is asked at once. */
   lookAgain(): void {
     for (const [name, peer] of this.#peers) {
-      if (peer.againMonoMs !== undefined)
-        this.#peers.set(name, { ...peer, failures: 0, againMonoMs: 0 });
+      this.#peers.set(name, { ...peer, failures: 0, againMonoMs: peer.againMonoMs && 0 });
     }
   }
 

@@ -89,6 +89,11 @@ export function beyond(vector: VersionVector, seen: VersionVector): VersionVecto
   return new Map(gains(vector, seen));
 }
 
+/** True when `vector` has events of this node, of any of its processes, that `seen` has not. */
+export function hasNewsOf(node: string, vector: VersionVector, seen: VersionVector): boolean {
+  return gains(vector, seen).some(([origin]) => origin.startsWith(`${node}.`));
+}
+
 function gains(vector: VersionVector, seen: VersionVector): readonly Difference[] {
   const places = placesOf(vector, seen);
   const entries = places?.map((origin) => [origin, vector.get(origin) ?? 0] as const) ?? [

@@ -122,7 +122,7 @@ function answerRequest(
   // Its clock is the one that is wrong.
   if (calls.fault !== undefined) return Promise.resolve('not taken');
   // The client is then served where it is: first that node gets what was written here.
-  if (isLeaving) return driver.administer({ kind: 'leave' }).then(() => 'not taken');
+  if (isLeaving) return driver.administer({ kind: 'leave', to: from }).then(() => 'not taken');
   const plain = { method: 'POST', target, contentType: 'application/jose+json', body };
   const web = client === undefined ? plain : { ...plain, client };
   return new Promise((resolve) => {
