@@ -122,7 +122,10 @@ function findCertificate(tx: Transaction, der: Uint8Array): Draft {
   if (!reading.ok) throw problem('malformed', `"certificate" is no certificate: ${reading.reason}`);
   const found = issuedCertificate(tx, reading.value.serial);
   if (found === undefined || certificateMade(found).der !== toBase64(der)) {
-    throw problem('malformed', 'this certificate was not issued here', { status: 404 });
+    throw problem('malformed', 'this certificate was not issued here', {
+      status: 404,
+      isForAll: true,
+    });
   }
   return found;
 }

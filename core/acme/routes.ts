@@ -150,18 +150,20 @@ export function handleRequest(
     return frame(tx, held, web, match.route, outcome.answer, undefined);
   } catch (error) {
     if (!(error instanceof Problem)) throw error;
-    const isSure = match === undefined || !mayBeStale(error) || isKnown(tx, error);
+    const isSure = match === undefined || !mayBeStale(error) || isKnown(tx, held, error);
     if (!isSure) return frame(tx, held, web, match?.route, UNSURE, BUSY);
     return frame(tx, held, web, match?.route, problemAnswer(error), error.type);
   }
 }
 
 /** Whether all have been asked that may know better, and the maker of what seems to be missing too. */
-function isKnown(tx: Transaction, { status, extras }: Problem): boolean {
+function isKnown(tx: Transaction, { cluster }: Held, { status, extras }: Problem): boolean {
   const { journey } = tx.memory;
   const isMakerAway = journey?.to === undefined && journey?.isInstead === true;
   const isForMaker = status === 404 || extras.isForMaker === true;
-  return tx.askMembers('a refusal') && !(isMakerAway && isForMaker);
+  const isAnyAway = cluster?.membership.peers.some((peer) => !cluster.rounds.isReachable(peer));
+  const isUnheard = (isMakerAway && isForMaker) || (isAnyAway && extras.isForAll);
+  return tx.askMembers('a refusal') && !isUnheard;
 }
 
 function runRoute(

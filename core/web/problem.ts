@@ -56,6 +56,8 @@ export interface ProblemExtras {
   readonly mayBeStale?: boolean;
   /** Only the maker of the object can tell. */
   readonly isForMaker?: boolean;
+  /** Any member may have made it: only all of them can tell. */
+  readonly isForAll?: boolean;
 }
 
 export const STALE: ProblemExtras = { mayBeStale: true };
