@@ -1,7 +1,7 @@
 // Web servers that get their own certificates: they run until one is there, answer the challenges
 // themselves, and are told to end. Invariant: none outlives its visit.
 
-import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { freeStablePorts } from '../rig/ports.ts';
@@ -43,7 +43,7 @@ async function caddy(visit: Visit): Promise<string> {
   const ca = `${host.replace(':', '-')}${pathname.replaceAll('/', '-')}`;
   const chain = join(home, 'certificates', ca, name, `${name}.crt`);
   const args = ['run', '--config', configFile];
-  await runUntil(() => existsSync(chain), 'caddy', args, { HOME: home });
+  await runUntil(() => isWritten(chain), 'caddy', args, { HOME: home });
   return chain;
 }
 
@@ -86,6 +86,11 @@ async function apache(visit: Visit): Promise<string> {
   writeFileSync(configFile, `${lines.join('\n')}\n`);
   // There it waits for the next start of Apache.
   const chain = join(home, 'md', 'staging', name, 'pubcert.pem');
-  await runUntil(() => existsSync(chain), 'apache2', ['-f', configFile, '-D', 'FOREGROUND']);
+  await runUntil(() => isWritten(chain), 'apache2', ['-f', configFile, '-D', 'FOREGROUND']);
   return chain;
+}
+
+/** Apache makes the file before it fills it, and leaves it empty when it is ended in between. */
+function isWritten(chain: string): boolean {
+  return existsSync(chain) && /END CERTIFICATE-+\s*$/.test(readFileSync(chain, 'utf8'));
 }
