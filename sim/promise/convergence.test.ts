@@ -2,7 +2,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { advance, EMPTY_DIGEST, keyedHash, sumText } from '../../core/replica/digest.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
-import { History, status } from '../testing/history.ts';
+import { History, record, status } from '../testing/history.ts';
 import { convergence } from './convergence.ts';
 
 const HASH = keyedHash([1, 2, 3, 4], cheapCrypto().primitives.sha256);
@@ -45,6 +45,20 @@ test('equal nodes with right digests have settled', () => {
   history.commit(1, [RECORD], { 'replica/seen/n0.1': '1', ...digestFacts([RECORD]) });
   assert.is(history.unsettled(), undefined);
   assert.equal(history.end(), []);
+});
+
+test('two times of one deletion are seen, unless a liar may have told one of them', () => {
+  const findings = [0, 1].map((liars) => {
+    const history = new History(convergence(), 2, liars);
+    for (const node of [0, 1]) {
+      const deleted = { at: `01a3186d12e${node}-0000-n0`, value: true };
+      const facts = node === 0 ? {} : { 'replica/seen/n0.1': '1' };
+      history.commit(node, [record('operator/a', { deleted })], facts);
+    }
+    assert.is(history.unsettled(), undefined);
+    return history.end().length;
+  });
+  assert.equal(findings, [1, 0]);
 });
 
 test.run();

@@ -1,7 +1,8 @@
 // Do all nodes end up the same? In the liveness phase: do their vectors become equal; at the end:
 // are the contents the same record for record, and do the digests say the same as the contents.
 // Sees: a node that stays behind, contents that differ under equal vectors, a digest that does not
-// follow its contents. Cannot see: in which order it happened. Excuses: what may have been swept.
+// follow its contents. Cannot see: in which order it happened. Excuses: what may have been swept;
+// what a liar says of the time of a deletion, since tombstones are in no digest.
 
 import { DAY_MS } from '../../core/lib/time.ts';
 import { sameJson } from '../../core/record/canonical.ts';
@@ -101,6 +102,7 @@ function oneWay(
     const other = to.disk.get(record.kind, record.id);
     if (other === record) continue;
     if (other === undefined && (isTombstone(record) || mayBeSwept(record, world.nowUs))) continue;
+    if (world.options.liars > 0 && other && isTombstone(record) && isTombstone(other)) continue;
     if (other === undefined || !sameJson(record.fields, other.fields)) return [record, other];
   }
   return undefined;

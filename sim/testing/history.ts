@@ -25,12 +25,12 @@ export class History {
   #atUs = 0;
   #calls = 0;
 
-  constructor(checker: Checker, nodes: number = 2) {
+  constructor(checker: Checker, nodes: number = 2, liars: number = 0) {
     this.#checker = checker;
     this.disks = Array.from({ length: nodes }, () => new Disk());
     const told = this;
     this.world = {
-      options: quiet({ nodes, nonceWindow: 64 }),
+      options: quiet({ nodes, liars, nonceWindow: 64 }),
       seed: 1,
       get nowUs(): number {
         return told.#atUs;
