@@ -11,7 +11,7 @@ const NONE = [
       'core/web/jws.ts',
       'core/web/jws-algorithm.ts',
       'core/web/member.ts',
-      'core/web/nonce.ts read',
+      'core/web/nonce.ts read #bodyOf',
       'core/web/problem.ts',
       'core/lib/bytes.ts',
       'core/lib/json.ts',
@@ -173,7 +173,7 @@ const NONE = [
   {
     why: 'Members that speak of more events or nodes than there can be, until a limit is reached: core/cluster/lies.test.ts.',
     of: ['core/gossip/exchange.ts merge'],
-    text: /more origins|never made/,
+    text: /more origins|never made|^return \{ followUp: 'refuse' \};$/,
   },
   {
     why: 'Own events that were never made, and more of them than can be skipped: core/cluster/lies.test.ts.',
@@ -253,6 +253,11 @@ const NONE = [
     why: 'A lease to give back that the node does not have; callers ask for those that it holds, and no world has both liars and orders of the log: core/cluster/leases.test.ts.',
     of: ['core/cluster/leases.ts returned'],
     text: /^: undefined;$/,
+  },
+  {
+    why: 'One more ask of a member that was removed while its answer was taken in: core/gossip/rounds.test.ts.',
+    of: ['core/gossip/rounds.ts ask'],
+    text: /^return false;$/,
   },
   {
     why: 'A floor with an origin that the vector of the same page lacks, which no honest node has: core/replica/version-vector.test.ts.',

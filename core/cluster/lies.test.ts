@@ -56,6 +56,18 @@ test('a peer that speaks of own events that never were brings about few incarnat
   assert.is(cluster.rig('b').database.size, rig.database.size);
 });
 
+test('own events that never were are skipped, unless they would use up the numbers', () => {
+  const { rig } = pair();
+  const seqAfter = (seq: number): number => {
+    tell(rig, { known: [rig.facts.get('replica/origin')!, seq] });
+    Client.registered(rig);
+    return Number(rig.facts.get('replica/seq'));
+  };
+  for (let i = 0; i <= LIMITS.incarnationsPerProcess; i++) seqAfter(1000);
+  assert.ok(seqAfter(5000) > 5000);
+  assert.ok(seqAfter(2 ** 50) < 6000);
+});
+
 test('whatever a member says of the events of another, that one hears and is heard', () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   const [a, b] = [cluster.rig('a'), cluster.rig('b')];

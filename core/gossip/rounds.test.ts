@@ -107,6 +107,12 @@ test('a peer that did not answer is asked as soon as something is heard of it', 
   assert.ok(schedule.nextMonoMs > 5_001, 'once');
 });
 
+test('who is no peer any more is not asked', () => {
+  const rounds = new Rounds({ peers: ['a', 'b'], intervalMs: 1000, fanOut: 0 }, 1);
+  rounds.keep(['b']);
+  assert.equal([rounds.ask('a', 0), rounds.ask('b', 0)], [false, true]);
+});
+
 test('for a new peer a round begins at once', () => {
   const schedule = rounds(0, ['b']);
   schedule.due(0, EMPTY_VECTOR);
