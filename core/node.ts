@@ -335,7 +335,7 @@ export class Node {
     const ended = this.#cluster?.endWave(this.#now.monoMs);
     if (ended === undefined) return;
     const jobs = this.#waiting.leave(ended.key);
-    if (ended.isWhole) for (const { memory } of jobs) memory.asked = 'yes';
+    for (const { memory } of jobs) memory.asked = ended.asked;
     this.#runnable.push(...jobs);
   }
 

@@ -38,7 +38,8 @@ export function newAccount(call: Call): Outcome {
   const holder = accountOfKey(tx, key.thumbprint);
   if (holder.account !== undefined) return existing(tx, policy, holder.account);
   if (optionalBoolean(payload, 'onlyReturnExisting') === true) {
-    throw problem('accountDoesNotExist', 'no account has this key');
+    // Some clients ask this before they make any account, and must not wait for a node that is away.
+    throw problem('accountDoesNotExist', 'no account has this key', { asks: 'reachable' });
   }
   if (holder.former !== undefined) {
     throw problem('unauthorized', 'this key was replaced by a key change; use a new key', STALE);

@@ -13,7 +13,7 @@ import type { Call } from './request.ts';
 export function askedCa({ policy, ids }: Call): CaPolicy {
   const ca = ids[0] === undefined ? defaultCa(policy) : caById(policy, ids[0]);
   if (ca !== undefined) return ca;
-  throw problem('malformed', 'there is no such CA', { status: 404, mayBeStale: false });
+  throw problem('malformed', 'there is no such CA', { status: 404, asks: 'nobody' });
 }
 
 /**
@@ -44,7 +44,7 @@ export function rootList(call: Call): Outcome {
   const { rootListDer } = askedCa(call);
   if (rootListDer === undefined) {
     const detail = 'there is no revocation list of the root of this CA';
-    throw problem('malformed', detail, { status: 404, mayBeStale: false });
+    throw problem('malformed', detail, { status: 404, asks: 'nobody' });
   }
   return current(fromBase64(rootListDer)!, 'application/pkix-crl');
 }

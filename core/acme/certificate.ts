@@ -11,7 +11,7 @@ import { first } from '../record/lattice.ts';
 import type { Draft, Transaction } from '../step/transaction.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { derMember, optionalMember, stringMember } from '../web/member.ts';
-import { problem } from '../web/problem.ts';
+import { problem, STALE } from '../web/problem.ts';
 import type { Wanting } from './account.ts';
 import { reusableAuthorizations } from './authorization.ts';
 import { openedCa } from './ca-certificates.ts';
@@ -122,10 +122,9 @@ function findCertificate(tx: Transaction, der: Uint8Array): Draft {
   if (!reading.ok) throw problem('malformed', `"certificate" is no certificate: ${reading.reason}`);
   const found = issuedCertificate(tx, reading.value.serial);
   if (found === undefined || certificateMade(found).der !== toBase64(der)) {
-    throw problem('malformed', 'this certificate was not issued here', {
-      status: 404,
-      isForAll: true,
-    });
+    // Any member may have issued it, at any time.
+    const extras = { status: 404, asks: 'all' } as const;
+    throw problem('malformed', 'this certificate was not issued here', extras);
   }
   return found;
 }
@@ -147,7 +146,7 @@ function authorityOver(call: Call, certificate: Draft): 'key' | 'names' {
   throw problem(
     'unauthorized',
     'the account neither ordered this certificate nor holds authorizations for all its names',
-    { mayBeStale: true },
+    STALE,
   );
 }
 

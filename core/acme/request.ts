@@ -12,7 +12,7 @@ import { accountKey, accountStatus } from '../object/records.ts';
 import type { Draft, Transaction } from '../step/transaction.ts';
 import type { Outcome } from '../web/answer.ts';
 import { isPostAsGet, type OuterJws, parseOuter, parsePayload, verifyJws } from '../web/jws.ts';
-import { Problem, problem } from '../web/problem.ts';
+import { Problem, problem, STALE } from '../web/problem.ts';
 import { accountIdIn } from './account-url.ts';
 import type { Held } from './held.ts';
 
@@ -66,7 +66,7 @@ export function authenticate(
   } catch (error) {
     // The account may have changed its key on another node a moment ago.
     if (account === undefined || !(error instanceof Problem)) throw error;
-    throw problem(error.type, error.message, { ...error.extras, mayBeStale: true });
+    throw problem(error.type, error.message, { ...error.extras, ...STALE });
   }
   if (nonce?.ok) nonces.spend(nonce.counter);
   return { jws, account, key, payload: isPostAsGet(jws) ? undefined : parsePayload(jws) };
@@ -122,7 +122,8 @@ function findAccount(tx: Transaction, kid: string): Draft {
   const id = accountIdIn(kid);
   const account = id === undefined ? undefined : tx.get('account', id);
   if (account === undefined) {
-    throw problem('accountDoesNotExist', `"kid" is not an account URL of this server`);
+    const detail = `"kid" is not an account URL of this server`;
+    throw problem('accountDoesNotExist', detail, id === undefined ? { asks: 'nobody' } : STALE);
   }
   requireValid(tx, account);
   return account;

@@ -16,7 +16,7 @@ import {
   problemAnswer,
   renderAnswer,
 } from '../web/answer.ts';
-import { mayBeStale, Problem, problem, problemIn } from '../web/problem.ts';
+import { circleOf, Problem, problem, problemIn } from '../web/problem.ts';
 import { listOrders, newAccount, updateAccount } from './account.ts';
 import { newAuthorization, updateAuthorization } from './authorization.ts';
 import {
@@ -150,20 +150,20 @@ export function handleRequest(
     return frame(tx, held, web, match.route, outcome.answer, undefined);
   } catch (error) {
     if (!(error instanceof Problem)) throw error;
-    const isSure = match === undefined || !mayBeStale(error) || isKnown(tx, held, error);
+    const isSure = match === undefined || isKnown(tx, error);
     if (!isSure) return frame(tx, held, web, match?.route, UNSURE, BUSY);
     return frame(tx, held, web, match?.route, problemAnswer(error), error.type);
   }
 }
 
 /** Whether all have been asked that may know better, and the maker of what seems to be missing too. */
-function isKnown(tx: Transaction, { cluster }: Held, { status, extras }: Problem): boolean {
+function isKnown(tx: Transaction, error: Problem): boolean {
+  const circle = circleOf(error);
+  if (circle === 'nobody') return true;
   const { journey } = tx.memory;
   const isMakerAway = journey?.to === undefined && journey?.isInstead === true;
-  const isForMaker = status === 404 || extras.isForMaker === true;
-  const isAnyAway = cluster?.membership.peers.some((peer) => !cluster.rounds.isReachable(peer));
-  const isUnheard = (isMakerAway && isForMaker) || (isAnyAway && extras.isForAll);
-  return tx.askMembers('a refusal') && !isUnheard;
+  const isForMaker = error.status === 404 || error.extras.isForMaker === true;
+  return tx.askMembers('a refusal', circle) && !(isMakerAway && isForMaker);
 }
 
 function runRoute(

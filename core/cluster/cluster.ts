@@ -233,8 +233,11 @@ export class Cluster implements Exchanging, Pick<RoundOptions, 'fanOut'> {
     if (!this.catchUp.mayBegin(monoMs)) return [];
     const { rounds } = this;
     const peers = this.membership.peers.filter((peer) => rounds.isReachable(peer));
+    const away = rounds.peers.filter((peer) => !rounds.isReachable(peer));
+    const areLongGone = away.every((peer) => rounds.goneMs(peer, monoMs) >= LIMITS.lastWordsMs);
+    const circle = away.length === 0 ? 'all' : areLongGone ? 'just gone' : 'reachable';
     const asked = peers.filter((peer) => rounds.ask(peer, monoMs));
-    this.catchUp.begin(monoMs, peers, asked);
+    this.catchUp.begin(monoMs, circle, peers, asked);
     return asked.map((peer) => this.call(peer));
   }
 

@@ -196,19 +196,6 @@ test('what a node lacks whose maker is away is 503; when the maker was removed i
   assert.is(client.post(target, undefined).status, 404);
 });
 
-test('a certificate that only a node that is away may know is 503 to revoke, until that is removed', () => {
-  const { cluster, client } = scene();
-  cluster.split(['a'], ['b', 'c']);
-  cluster.run(2);
-  client.rig = cluster.rig('a');
-  const { pem } = client.certificate(['y.example.com']);
-  client.rig = cluster.rig('b');
-  const revoke = () => client.revoke(pem, {}, { nonce: client.nonce() }).status;
-  assert.is(revoke(), 503);
-  cluster.rig('b').administer({ kind: 'remove', node: 'a' });
-  assert.is(revoke(), 404);
-});
-
 test('an order that is not ready, as far as is known without its maker, is 503', () => {
   const { cluster, client, order } = scene();
   cluster.run(2);
@@ -249,6 +236,7 @@ test('what a node knows its client finds there, also where the maker has not hea
   const fresh = refused.header('replay-nonce')!;
   assert.is(client.post(path(certificate), undefined, { nonce: fresh }).status, 200);
   const unknown = path(certificate).replace(/cert\/../, 'cert/ff');
+  cluster.run(LIMITS.lastWordsMs / 1000);
   const other = nonceOf(client, cluster.rig('c'));
   assert.is(client.post(unknown, undefined, { nonce: other }).status, 404);
 });

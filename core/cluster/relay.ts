@@ -170,7 +170,8 @@ function conclude(
   const { news, note } = memory;
   memory.waited = false;
   if (news?.kind === 'relayed') {
-    if (news.answer.status === 404 && isKnownHereAlone(tx, cluster, web)) {
+    const isLacking = news.answer.status === 404 || news.answer.status === 503;
+    if (isLacking && isKnownHereAlone(tx, cluster, web)) {
       throw problem('badNonce', 'the node that issued this nonce does not know this object yet');
     }
     tx.mark(isSpent ? 'the maker of an object answered' : 'the issuer of a nonce answered');

@@ -76,6 +76,8 @@ export const LIMITS = {
   catchUpMs: 2_000,
   /** How far apart such waves of asks begin at least: strangers can provoke them. */
   catchUpPauseMs: 100,
+  /** For so long after a member has gone away, clients may come with what it told them last. */
+  lastWordsMs: 60_000,
 
   /** Certificates that the issuance log may lack, as far as this node remembers them. */
   logBacklog: 4_096,

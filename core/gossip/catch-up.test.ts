@@ -2,7 +2,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Input } from '../contract/input.ts';
 import { LIMITS } from '../contract/limits.ts';
-import { Client, path, read } from '../testing/client.ts';
+import { Client, path, read, serialIn } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { EMPTY_ASK, EMPTY_PAGE } from '../testing/empty-page.ts';
 import type { Rig } from '../testing/rig.ts';
@@ -10,6 +10,7 @@ import { CatchUp } from './catch-up.ts';
 
 /** Of an order that nobody has made. */
 const NO_ORDER = '/acme/order/AAAAAAAAAAAAAAAAAAAAAA';
+const NOBODY = 'urn:ietf:params:acme:error:accountDoesNotExist';
 
 function started(names: readonly string[] = ['a', 'b', 'c']): Cluster {
   const cluster = new Cluster(names);
@@ -25,6 +26,14 @@ function cutOff(names: readonly string[]): { readonly client: Client; readonly r
   cluster.run(2);
   rig.settle = () => {};
   return { client, rig };
+}
+
+/** A client whose account all nodes know. */
+function known(): { readonly cluster: Cluster; readonly client: Client } {
+  const cluster = started();
+  const client = Client.registered(cluster.rig('a'));
+  cluster.run(2);
+  return { cluster, client };
 }
 
 /** A client that made its account on one node and has a nonce of the other. */
@@ -65,8 +74,10 @@ test('members that are known to be away are not waited for', () => {
   cluster.run(8);
   const rig = cluster.rig('b');
   rig.settle = () => {};
-  const { id } = client.begin(NO_ORDER, undefined);
-  assert.is(read(rig.response(id)!).status, 404);
+  const atOnce = (): number => read(rig.response(client.begin(NO_ORDER, undefined).id)!).status;
+  assert.is(atOnce(), 503, 'they may have made it just before');
+  cluster.run(LIMITS.lastWordsMs / 1000);
+  assert.is(atOnce(), 404);
 });
 
 test('a member that names what is forgotten here is there all the same, and is asked', () => {
@@ -201,11 +212,90 @@ test('a hundred requests for nothing cost one wave a pause', () => {
   assert.ok(asks() - before <= 2, `${asks() - before} asks`);
 });
 
+test('a certificate that only a node that is away may know is 503 to revoke, until that is removed', () => {
+  const { cluster, client } = known();
+  cluster.split(['a'], ['b', 'c']);
+  cluster.run(2);
+  client.rig = cluster.rig('a');
+  const { pem } = client.certificate(['y.example.com']);
+  client.rig = cluster.rig('b');
+  const revoke = () => client.revoke(pem, {}, { nonce: client.nonce() }).status;
+  assert.is(revoke(), 503);
+  cluster.rig('b').administer({ kind: 'remove', node: 'a' });
+  assert.is(revoke(), 404);
+});
+
+test('an account that only a node knows which has just died is 503, and unknown after a minute', () => {
+  const cluster = started();
+  const client = Client.registered(cluster.rig('a'));
+  cluster.stop('a');
+  client.rig = cluster.rig('b');
+  for (const _ of ['the node is asked', 'it is known to be away']) {
+    assert.is(client.order(['x.example.com']).status, 503);
+    cluster.run(2);
+  }
+  const stranger = new Client(cluster.rig('b'));
+  assert.is(stranger.register({ onlyReturnExisting: true }).body['type'], NOBODY);
+  cluster.run(LIMITS.lastWordsMs / 1000);
+  assert.is(client.order(['x.example.com']).body['type'], NOBODY);
+});
+
+test('a node that starts anew gives a member that it has never heard the same minute', () => {
+  const cluster = started();
+  const client = Client.registered(cluster.rig('a'));
+  cluster.stop('a');
+  const { database, facts } = cluster.rig('b');
+  cluster.restart('b', { database, facts });
+  cluster.run(3);
+  client.rig = cluster.rig('b');
+  const { status, body } = client.post(NO_ORDER, undefined, { nonce: client.nonce() });
+  assert.is(status, 503);
+  assert.match(body['detail'], /did not answer/);
+});
+
+test('a key that an account has changed to on a node which has just died is 503, not a forgery', () => {
+  const { cluster, client } = known();
+  client.rig = cluster.rig('a');
+  const next = new Client(cluster.rig('b'));
+  assert.is(client.post('/acme/key-change', client.keyChange(next)).status, 200);
+  next.kid = client.kid;
+  cluster.stop('a');
+  cluster.run(2);
+  assert.is(next.order(['x.example.com']).status, 503);
+});
+
+test('what names no maker is 503 as well: a new certificate is not called unknown to OCSP', () => {
+  const { cluster, client } = known();
+  const { url } = client.certificate(['y.example.com']);
+  cluster.stop('a');
+  cluster.run(2);
+  client.rig = cluster.rig('b');
+  assert.is(client.get(`/ca/default/status/${serialIn(url)}`).status, 503);
+  assert.is(client.post(`/acme/cert/${serialIn(url)}`, undefined).status, 503);
+});
+
+test('a member that comes back while the others are asked is not taken to have been asked', () => {
+  const { cluster, client } = known();
+  cluster.split(['a'], ['b', 'c']);
+  cluster.run(2);
+  client.rig = cluster.rig('a');
+  const { pem } = client.certificate(['y.example.com']);
+  const b = cluster.rig('b');
+  client.rig = b;
+  const nonce = client.nonce();
+  const { settle } = b;
+  b.settle = (isAnswered) => {
+    b.submit({ kind: 'polled', from: 'a', question: null, answer: null });
+    settle?.(isAnswered);
+  };
+  assert.is(client.revoke(pem, {}, { nonce }).status, 503);
+});
+
 test('an answer to an ask from before a wave does not end it', () => {
   const waves = new CatchUp();
   const first = waves.enter();
   assert.is(waves.mayBegin(1_000), true);
-  waves.begin(1_000, ['x', 'y'], ['x']);
+  waves.begin(1_000, 'all', ['x', 'y'], ['x']);
   assert.is(waves.answered('x', true), true);
   assert.is(waves.takeEnded(1_000), undefined);
   assert.is(waves.answered('y', true), false, 'it has to be asked again');
@@ -213,7 +303,7 @@ test('an answer to an ask from before a wave does not end it', () => {
   assert.is(waves.answered('y', false), true, 'it has more for us');
   assert.is(waves.takeEnded(1_000), undefined);
   assert.is(waves.answered('y', true), true);
-  assert.equal(waves.takeEnded(1_000), { key: first, isWhole: true, late: [] });
+  assert.equal(waves.takeEnded(1_000), { key: first, asked: 'all', late: [] });
   assert.is(waves.takeEnded(1_000), undefined);
 });
 
@@ -221,12 +311,12 @@ test('who comes during a wave waits for the next one, which keeps its distance',
   const waves = new CatchUp();
   const first = waves.enter();
   assert.equal(waves.enter(), first);
-  waves.begin(1_000, ['x'], ['x']);
+  waves.begin(1_000, 'all', ['x'], ['x']);
   const second = waves.enter();
   assert.is.not(second.id, first.id);
   assert.is(waves.mayBegin(2_000), false, 'one at a time');
   waves.failed('x');
-  assert.equal(waves.takeEnded(1_010), { key: first, isWhole: false, late: [] });
+  assert.equal(waves.takeEnded(1_010), { key: first, asked: 'in part', late: [] });
   assert.is(waves.mayBegin(1_010), false);
   assert.is(waves.nextMonoMs, 1_000 + LIMITS.catchUpPauseMs);
   assert.is(waves.mayBegin(waves.nextMonoMs), true);
@@ -241,7 +331,7 @@ test('each peer that keeps waves waiting is named when it begins to', () => {
     [30_000, 'x'],
   ] as const) {
     waves.enter();
-    waves.begin(begunMonoMs, ['x', 'y'], ['x', 'y']);
+    waves.begin(begunMonoMs, 'all', ['x', 'y'], ['x', 'y']);
     waves.answered(done, true);
     late.push(waves.takeEnded(begunMonoMs + LIMITS.catchUpMs)!.late);
   }
@@ -251,9 +341,9 @@ test('each peer that keeps waves waiting is named when it begins to', () => {
 test('a wave ends by itself', () => {
   const waves = new CatchUp();
   const key = waves.enter();
-  waves.begin(1_000, ['x'], ['x']);
+  waves.begin(1_000, 'all', ['x'], ['x']);
   assert.is(waves.nextMonoMs, 1_000 + LIMITS.catchUpMs);
-  assert.equal(waves.takeEnded(1_000 + LIMITS.catchUpMs), { key, isWhole: false, late: ['x'] });
+  assert.equal(waves.takeEnded(1_000 + LIMITS.catchUpMs), { key, asked: 'in part', late: ['x'] });
   assert.is(waves.nextMonoMs, Number.POSITIVE_INFINITY);
 });
 

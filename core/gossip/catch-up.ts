@@ -8,21 +8,22 @@
 
 import { LIMITS } from '../contract/limits.ts';
 import type { RecordKey } from '../record/record.ts';
+import type { Asked, Circle } from '../step/transaction.ts';
 
 interface Wave {
   readonly endMonoMs: number;
   /** Peers still to answer; true: the ask that counts has been sent. */
   readonly left: Map<string, boolean>;
-  /** Some peer has not answered, and will not. */
-  hasFailed: boolean;
+  /** Of whom it leaves out nobody; `in part` once a peer has not answered, and will not. */
+  asked: Asked;
 }
 
 /** What came of a wave. */
 export interface Ended {
   /** What its requests wait for. */
   readonly key: RecordKey;
-  /** All have answered, and have nothing more for us. */
-  readonly isWhole: boolean;
+  /** Who has answered, and has nothing more for us. */
+  readonly asked: Asked;
   /** Peers that kept it waiting to its end, but for those that did so the last time as well. */
   readonly late: readonly string[];
 }
@@ -52,10 +53,10 @@ export class CatchUp {
     return this.#wave === undefined && this.#isWanted && monoMs >= this.#nextMonoMs;
   }
 
-  /** A wave begins. `peers` are to answer; `asked` are those of them that are asked just now. */
-  begin(monoMs: number, peers: readonly string[], asked: readonly string[]): void {
-    const left = new Map(peers.map((peer) => [peer, asked.includes(peer)]));
-    this.#wave = { endMonoMs: monoMs + LIMITS.catchUpMs, left, hasFailed: false };
+  /** A wave begins. `peers`, all of `circle`, are to answer; `called` are those asked just now. */
+  begin(monoMs: number, circle: Circle, peers: readonly string[], called: readonly string[]): void {
+    const left = new Map(peers.map((peer) => [peer, called.includes(peer)]));
+    this.#wave = { endMonoMs: monoMs + LIMITS.catchUpMs, left, asked: circle };
     this.#number++;
     this.#isWanted = false;
     this.#nextMonoMs = monoMs + LIMITS.catchUpPauseMs;
@@ -74,18 +75,18 @@ export class CatchUp {
 
   /** A peer will not answer. */
   failed(peer: string): void {
-    if (this.#wave?.left.delete(peer)) this.#wave.hasFailed = true;
+    if (this.#wave?.left.delete(peer)) this.#wave.asked = 'in part';
   }
 
   /** Once after each wave what came of it. */
   takeEnded(monoMs: number): Ended | undefined {
     if (this.#wave === undefined) return undefined;
-    const { left, endMonoMs, hasFailed } = this.#wave;
+    const { left, endMonoMs, asked } = this.#wave;
     if (left.size > 0 && monoMs < endMonoMs) return undefined;
     this.#wave = undefined;
     const late = [...left.keys()].filter((peer) => !this.#late.has(peer));
     this.#late = new Set(left.keys());
-    return { key: keyOf(this.#number), isWhole: left.size === 0 && !hasFailed, late };
+    return { key: keyOf(this.#number), asked: left.size === 0 ? asked : 'in part', late };
   }
 }
 

@@ -52,6 +52,8 @@ interface Peer {
   readonly seen: VersionVector | undefined;
   /** When it last answered or asked; undefined when it never did. */
   readonly heardMonoMs: number | undefined;
+  /** When the first of the asks failed that it has not answered since. */
+  readonly goneMonoMs: number | undefined;
 }
 
 const FRESH: Peer = {
@@ -62,6 +64,7 @@ const FRESH: Peer = {
   isBehind: false,
   seen: undefined,
   heardMonoMs: undefined,
+  goneMonoMs: undefined,
 };
 
 export class Rounds {
@@ -171,6 +174,11 @@ export class Rounds {
     return this.#peers.get(name)?.failures === 0;
   }
 
+  /** For how long a peer that is not reachable has not answered. */
+  goneMs(name: string, monoMs: number): number {
+    return monoMs - this.#peers.get(name)!.goneMonoMs!;
+  }
+
   /** Whether some peers have their turn, whatever there is to say. */
   isRoundDue(monoMs: number): boolean {
     return monoMs >= this.#nextMonoMs && this.#peers.size > 0;
@@ -240,8 +248,9 @@ export class Rounds {
     const firstMs = isRefused ? intervalMs : FIRST_PAUSE_MS;
     const pauseMs = Math.min(firstMs * 2 ** (failures - 1), MAX_BACK_OFF * intervalMs);
     const againMonoMs = monoMs + pauseMs - this.#draw(Math.ceil(pauseMs / 4));
-    const { seen, heardMonoMs } = peer;
-    this.#peers.set(name, { ...FRESH, failures, isRefused, againMonoMs, seen, heardMonoMs });
+    const { seen, heardMonoMs, goneMonoMs = monoMs } = peer;
+    const known = { seen, heardMonoMs, goneMonoMs };
+    this.#peers.set(name, { ...FRESH, failures, isRefused, againMonoMs, ...known });
   }
 
   /** Something was written here: peers should hear of it soon. */

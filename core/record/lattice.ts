@@ -231,12 +231,11 @@ function isLease(json: unknown): json is Lease {
   );
 }
 
-/** `names` are sorted. */
 function hasExactly(
   json: unknown,
   names: readonly string[],
 ): json is { readonly [member: string]: unknown } {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) return false;
-  const own = Object.keys(json).sort(compareText);
-  return own.length === names.length && own.every((name, i) => name === names[i]);
+  const hasAll = names.every((name) => Object.hasOwn(json, name));
+  return hasAll && Object.keys(json).length === names.length;
 }

@@ -30,11 +30,12 @@ export type Redemption =
   | { readonly issuer: string; readonly upTo: Dot | null; readonly untilMonoMs: number }
   | 'done';
 
-/**
- * Whether the other members were asked for what may be lacking here: `in part` when some did not
- * answer in time.
- */
-export type Asked = 'no' | 'in part' | 'yes';
+/** Members, each circle with those before it. */
+const CIRCLES = ['reachable', 'just gone', 'all'] as const;
+export type Circle = (typeof CIRCLES)[number];
+
+/** Whether the members were asked for what may be lacking here: who has answered, or `in part`. */
+export type Asked = 'no' | 'in part' | Circle;
 
 /** What a handler is about to do because of what is not here. */
 export type Resort = 'a refusal' | 'a key is bound';
@@ -254,12 +255,13 @@ export class Transaction {
 
   /**
    * What is not here may be on another node: returns once the reachable members were asked for what
-   * this one lacks, and says whether all of them have answered. The first time it throws Unasked.
+   * this one lacks, and says whether all of `circle` have answered. The first time it throws Unasked.
    */
-  askMembers(before: Resort): boolean {
+  askMembers(before: Resort, circle: Circle = 'reachable'): boolean {
     if (this.isAlone) return true;
-    if (this.memory.asked === 'no') throw new Unasked(before);
-    return this.memory.asked === 'yes';
+    const { asked } = this.memory;
+    if (asked === 'no') throw new Unasked(before);
+    return asked !== 'in part' && CIRCLES.indexOf(asked) >= CIRCLES.indexOf(circle);
   }
 
   /** Has the node take over a replica state with its records, instead of local writes. */

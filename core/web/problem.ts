@@ -5,6 +5,7 @@
 import type { Relayed } from '../contract/effect.ts';
 import type { Identifier } from '../contract/identifier.ts';
 import type { Json } from '../lib/json.ts';
+import type { Circle } from '../step/transaction.ts';
 
 const URN = 'urn:ietf:params:acme:error:';
 
@@ -52,15 +53,14 @@ export interface ProblemExtras {
   /** badSignatureAlgorithm lists what would be accepted (RFC 8555 §6.2). */
   readonly algorithms?: readonly string[];
   readonly subproblems?: readonly Subproblem[];
-  /** What it is about may have changed on another node; absent: so it is for 404 and some types. */
-  readonly mayBeStale?: boolean;
+  /** The members that may know better, and have to answer before it is said; see `circleOf`. */
+  readonly asks?: Circle | 'nobody';
   /** Only the maker of the object can tell. */
   readonly isForMaker?: boolean;
-  /** Any member may have made it: only all of them can tell. */
-  readonly isForAll?: boolean;
 }
 
-export const STALE: ProblemExtras = { mayBeStale: true };
+/** Of a refusal that may be for want of what another node has just written, and perhaps died. */
+export const STALE: ProblemExtras = { asks: 'just gone' };
 
 /** One identifier's share of a problem (RFC 8555 §6.7.1). */
 export interface Subproblem {
@@ -86,10 +86,10 @@ export class Problem extends Error {
   }
 }
 
-/** True for a refusal that may be for want of what another node has just written. */
-export function mayBeStale({ type, status, extras }: Problem): boolean {
+/** Who is asked before a refusal. Unless it says so itself: whatever is unknown is `STALE`. */
+export function circleOf({ type, status, extras }: Problem): Circle | 'nobody' {
   const isUnknown = type === 'accountDoesNotExist' || type === 'orderNotReady' || status === 404;
-  return extras.mayBeStale ?? isUnknown;
+  return extras.asks ?? (isUnknown ? 'just gone' : 'nobody');
 }
 
 /** Makes a Problem to throw: `throw problem('malformed', 'the payload is not JSON')`. */

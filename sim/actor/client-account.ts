@@ -132,7 +132,9 @@ export const ACCOUNT_STAGES: Stages = {
       const held = pick(scene, scene.client.certificates);
       if (held === undefined) return done('nothing to download');
       const full = scene.flow.with['full'] === true ? '/full' : '';
-      return { target: pathOf(scene.world, held.url) + full, payload: 'look' };
+      // Before the query, which names the maker.
+      const target = pathOf(scene.world, held.url).replace(/(?=\?)|$/, full);
+      return { target, payload: 'look' };
     },
     take: (_, response) => (response.status === 200 ? done('downloaded') : failure(response)),
   },

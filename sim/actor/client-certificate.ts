@@ -264,10 +264,11 @@ function wantedNames({ flow, client, world }: Scene): readonly Identifier[] {
   return [...names, { type: 'permanent-identifier', value: `device-${client.index}` }];
 }
 
+/** A defective node may answer with something else; checkers say so, and the run goes on. */
 function takeOrder(memory: Scene['flow']['memory'], body: JsonObject): void {
-  memory.authorizations = body['authorizations'] as readonly string[];
+  memory.authorizations = (body['authorizations'] ?? []) as readonly string[];
   memory.finalize = String(body['finalize']);
-  memory.identifiers = body['identifiers'] as unknown as readonly Identifier[];
+  memory.identifiers = (body['identifiers'] ?? []) as unknown as readonly Identifier[];
 }
 
 function nextAuthorization({ flow }: Scene): Next {

@@ -2,6 +2,7 @@
 // asking before a refusal, and letting go of what is old.
 // Invariant and never here: see mutant.ts.
 
+import { Cluster } from '../../core/cluster/cluster.ts';
 import { Leases } from '../../core/cluster/leases.ts';
 import type { EffectOf, Relayed } from '../../core/contract/effect.ts';
 import type { Loaded } from '../../core/contract/input.ts';
@@ -9,6 +10,8 @@ import { LIMITS } from '../../core/contract/limits.ts';
 import { CatchUp } from '../../core/gossip/catch-up.ts';
 import { ClockVotes } from '../../core/gossip/sweep-clock.ts';
 import type { Json } from '../../core/lib/json.ts';
+import { Transaction } from '../../core/step/transaction.ts';
+import { NonceBook } from '../../core/web/nonce.ts';
 import {
   AS_IT_IS,
   type Members,
@@ -26,6 +29,26 @@ import {
 const ANYWHERE = { sticky: 0, flowsPerHour: 2400 } as const;
 /** All nodes ask each other about nonces, as older versions do. */
 const OLDER = { ...ANYWHERE, older: 32 } as const;
+/** Nodes are cut off for a while, with what they have just told clients. */
+const PARTING = {
+  ...ANYWHERE,
+  clients: 16,
+  partitionsPerHour: 240,
+  faultSecs: 20,
+  livenessSecs: 900,
+} as const;
+/** Clients are quicker than gossip. */
+const HASTY = {
+  sticky: 0,
+  nodes: 4,
+  clients: 2,
+  flowsPerHour: 20_000,
+  safetySecs: 20,
+  livenessSecs: 900,
+  delayUs: 20_000,
+  fanOut: 1,
+  gossipIntervalMs: 5000,
+} as const;
 const USED = 'this nonce was used before';
 
 export const CLUSTER: readonly Mutant[] = [
@@ -96,20 +119,53 @@ export const CLUSTER: readonly Mutant[] = [
   {
     name: 'nobody is asked before a refusal',
     what: 'a wave of asks is over as soon as a request waits for it, and asks nobody',
-    catchers: ['liveness: clients', 'refusals', 'sessions'],
+    catchers: ['last-words', 'sessions'],
     seeds: 32,
-    options: {
-      sticky: 0,
-      nodes: 4,
-      clients: 2,
-      flowsPerHour: 20_000,
-      safetySecs: 20,
-      delayUs: 20_000,
-      fanOut: 1,
-      gossipIntervalMs: 5000,
-    },
+    options: HASTY,
     build: AS_IT_IS,
     patches: wavesOfNobody(),
+  },
+  {
+    name: 'beside an older node nobody is asked before a refusal',
+    what: 'as above, where requests cannot be handed on to the maker of an object',
+    catchers: ['refusals'],
+    seeds: 32,
+    options: { ...HASTY, older: 1 },
+    build: AS_IT_IS,
+    patches: wavesOfNobody(),
+  },
+  {
+    name: 'an account is unknown as soon as its node is away',
+    what: 'before a refusal only those members count that can be reached',
+    catchers: ['last-words'],
+    seeds: 8,
+    options: PARTING,
+    build: AS_IT_IS,
+    patches: [
+      patch(Transaction, 'askMembers', (real) => {
+        return function (this: Transaction, before) {
+          return real.call(this, before);
+        };
+      }),
+    ],
+  },
+  {
+    name: 'an order is unknown as soon as its maker is away',
+    what: 'a node forgets that it serves in the place of the maker, and says 404 for what it lacks',
+    catchers: ['last-words'],
+    seeds: 8,
+    options: PARTING,
+    build: AS_IT_IS,
+    patches: [speaksForTheMaker],
+  },
+  {
+    name: 'a nonce is good again after its request went to the maker',
+    what: 'the node that made a nonce says that it is spent, and does not note that',
+    catchers: ['nonce-single-use'],
+    seeds: 8,
+    options: { ...ANYWHERE, duplicatePpm: 100_000 },
+    build: AS_IT_IS,
+    patches: spendingOnlyHere(),
   },
   {
     name: 'the late result of a lost lease is believed',
@@ -187,7 +243,42 @@ function wavesOfNobody(): readonly Patch[] {
     }),
     patch(CatchUp, 'takeEnded', () => {
       return function (this: CatchUp) {
-        return entered.delete(this) ? { key, isWhole: true, late: [] } : undefined;
+        return entered.delete(this) ? { key, asked: 'all', late: [] } : undefined;
+      };
+    }),
+  ];
+}
+
+/** Only for requests whose signature has held: the account is known, the object is not. */
+function speaksForTheMaker(): () => void {
+  return patch(Transaction, 'askMembers', (real) => {
+    return function (this: Transaction, before, circle) {
+      if (!Object.hasOwn(this.memory.note ?? {}, 'key')) return real.call(this, before, circle);
+      this.memory.journey &&= { isInstead: false };
+      return real.call(this, before);
+    };
+  })();
+}
+
+/** A request whose signature is checked by another node leaves its nonce as it was. */
+function spendingOnlyHere(): readonly Patch[] {
+  let isForMaker = false;
+  return [
+    patch(Cluster, 'takesRequests', (real) => {
+      return function (this: Cluster, peer) {
+        isForMaker = real.call(this, peer);
+        return isForMaker;
+      };
+    }),
+    patch(NonceBook, 'read', (real) => {
+      return function (this: NonceBook, nonce, monoMs) {
+        isForMaker = false;
+        return real.call(this, nonce, monoMs);
+      };
+    }),
+    patch(NonceBook, 'spend', (real) => {
+      return function (this: NonceBook, counter) {
+        if (!isForMaker) real.call(this, counter);
       };
     }),
   ];

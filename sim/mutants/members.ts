@@ -90,7 +90,13 @@ export const MEMBERS: readonly Mutant[] = [
     what: 'the number of a list lacks the part that names its maker',
     catchers: ['crl'],
     seeds: 16,
-    options: { nodes: 3, partitionsPerHour: 600, faultSecs: 5, operatorsPerHour: 3600 },
+    options: {
+      nodes: 3,
+      partitionsPerHour: 600,
+      faultSecs: 5,
+      operatorsPerHour: 3600,
+      livenessSecs: 900,
+    },
     build: onEffect(() => (effect) => {
       return effect.kind === 'build-crl' ? [{ ...effect, tag: 1 }] : [effect];
     }),

@@ -95,7 +95,8 @@ export const PROTOCOL: readonly Mutant[] = [
     name: 'an order is shown valid before it has a certificate',
     what: 'orders that are ready or being processed are answered as valid',
     catchers: ['answers', 'durable-before-visible'],
-    seeds: 6,
+    options: { flowsPerHour: 2400 },
+    seeds: 12,
     build: onAnswer((response) => {
       return editBody(response, ['order', 'finalize'], (body) => {
         const isEarly = body['status'] === 'ready' || body['status'] === 'processing';

@@ -13,6 +13,7 @@ import { dots } from './dots.ts';
 import { durability } from './durability.ts';
 import { durableBeforeVisible } from './durable-before-visible.ts';
 import { firstContact } from './first-contact.ts';
+import { lastWords } from './last-words.ts';
 import { leases } from './leases.ts';
 import { liveness } from './liveness.ts';
 import { logCompleteness } from './log-completeness.ts';
@@ -55,6 +56,7 @@ export const CHECKERS: readonly CheckerFactory[] = [
   members,
   firstContact,
   refusals,
+  lastWords,
   oldStates,
   logContent,
   logMajority,
