@@ -55,6 +55,11 @@ export class Merging {
     this.#after.set(key, isOwn ? { ...record, dot: next } : record);
   }
 
+  /** Whether another version of a record is going to be stored. */
+  changes(key: RecordKey): boolean {
+    return this.#after.has(keyText(key));
+  }
+
   /** The state with the records merged; its vector is as it was. */
   outcome(hash: KeyedHash): ReplicaUpdate {
     if (this.#after.size === 0) return { state: this.#state, put: [], remove: [] };

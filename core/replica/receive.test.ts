@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert';
 import { DAY_MS } from '../lib/time.ts';
 import { first } from '../record/lattice.ts';
 import type { Record } from '../record/record.ts';
+import { advance, digestFrom, EMPTY_DIGEST } from './digest.ts';
 import { type Ask, type Page, pageToJson, readPage } from './page.ts';
 import { askOf, receive } from './receive.ts';
 import {
@@ -265,6 +266,32 @@ test('a fetch of everything deletes nothing by the word of a peer that is restor
     return node.records.size;
   });
   assert.equal(left, [1, 0]);
+});
+
+test('a record that the last page brings anew is not removed by its listing', () => {
+  for (const change of [{ status: 'disabled' }, { deleted: first(AT, 1) }]) {
+    const cluster = new Cluster(1);
+    const node = cluster.nodes[0]!;
+    cluster.put(node, 'operator', 'o', { made: first(AT, 'o'), status: 'active' });
+    cluster.keep(node, pullEverything(node.state, 'p'));
+    const [ours] = node.records.values();
+    const theirs = {
+      ...ours!,
+      fields: { ...ours!.fields, ...change },
+      dot: { origin: 'p.1', seq: 1 },
+    };
+    const vector = vectorOf(node.state);
+    const page = pageOf({
+      chain: askOf(node.state, 'p').chain,
+      records: [theirs],
+      listing: { after: null, through: null, vector, records: [] },
+      complete: complete(...vector, ['p.1', 1]),
+    });
+    const { put, remove, state } = receive(node.state, cluster.view(node), HASH, 'p', page, 0);
+    assert.equal(remove, []);
+    const counted = advance(EMPTY_DIGEST, HASH, [{ before: undefined, after: put[0]! }]);
+    assert.is(digestFrom(state.digest, 0), digestFrom(counted, 0));
+  }
 });
 
 test.run();

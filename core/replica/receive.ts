@@ -107,7 +107,9 @@ export function receive(
     : merged.state;
   const lastDay = Math.floor(expiredMs / DAY_MS) + DAYS_AHEAD;
   const followed = follow(listed, peer, page, lastDay);
-  const ended = removal(followed.state, hash, followed.mayRemove ? doomed : []);
+  // What the peer has just sent it has not deleted, whatever its listing said.
+  const removed = followed.mayRemove ? doomed.filter((row) => row && !merging.changes(row)) : [];
+  const ended = removal(followed.state, hash, removed);
   const isComplete = followed.result === 'complete';
   const agrees = isComplete ? agreement(ended.state, page.complete!) : undefined;
   return { ...ended, put: merged.put, result: followed.result, agrees };

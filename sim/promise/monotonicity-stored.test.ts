@@ -20,6 +20,15 @@ test('a field that is dropped and a decision that is replaced by a later one are
   assert.is(history.findings.length, 2);
 });
 
+test('a record that is stored and forgotten at once is seen, one that is forgotten later is not', () => {
+  const history = new History(monotonicityStored());
+  history.commit(0, [status('order/a', 'pending')]);
+  history.commit(0, [status('order/b', 'pending', 'n0.1', 2)], {}, [{ kind: 'order', id: 'a' }]);
+  assert.equal(history.findings, []);
+  history.commit(0, [status('order/b', 'valid', 'n0.1', 3)], {}, [{ kind: 'order', id: 'b' }]);
+  assert.equal(history.promises, ['nothing goes back']);
+});
+
 test('going up is right, and so is beginning anew on an exchanged disk', () => {
   const history = new History(monotonicityStored());
   history.commit(0, [status('order/a', 'pending')]);

@@ -1,6 +1,7 @@
 // Does a stored version ever stand below the one before it, in any field, on any disk?
 // Sees: a status that goes back, a `first` register that is replaced by a later decision, a field
-// that is dropped; by local writes and by merges. Cannot see: what clients are shown.
+// that is dropped, a record that the commit which stores it also forgets; by local writes and by
+// merges. Cannot see: what clients are shown.
 // Excuses: a disk that somebody exchanged.
 
 import { keyText, type Record } from '../../core/record/record.ts';
@@ -8,6 +9,8 @@ import type { Checker, Finding } from '../check/checker.ts';
 import { lowered } from '../check/content.ts';
 import { recordText, storyOf } from '../check/story.ts';
 import type { WorldView } from '../world/world.ts';
+
+const PROMISE = 'nothing goes back';
 
 export function monotonicityStored(): Checker {
   const rows: Map<string, Record>[] = [];
@@ -33,7 +36,12 @@ export function monotonicityStored(): Checker {
             finding ??= steppedBack(world, observation.node, before, record, field);
           }
         }
-        for (const key of forget) own.delete(keyText(key));
+        for (const key of forget) {
+          const stored = own.get(keyText(key));
+          if (stored && records.includes(stored))
+            finding ??= undone(world, observation.node, stored);
+          own.delete(keyText(key));
+        }
       }
       return finding;
     },
@@ -49,5 +57,10 @@ function steppedBack(
   field: string,
 ): Finding {
   const end = `n${node}: ${field} of ${recordText(before)} went back in ${recordText(after)}`;
-  return { promise: 'nothing goes back', nodes: [node], story: storyOf(world, after.id, end) };
+  return { promise: PROMISE, nodes: [node], story: storyOf(world, after.id, end) };
+}
+
+function undone(world: WorldView, node: number, record: Record): Finding {
+  const end = `n${node} stores ${recordText(record)} and forgets it in the same commit`;
+  return { promise: PROMISE, nodes: [node], story: storyOf(world, record.id, end) };
 }
