@@ -11,6 +11,7 @@ import type { CaCommand, Command, RecallCommand } from '../../core/contract/inpu
 import { valueOf } from '../../core/record/lattice.ts';
 import { MS, SECOND } from '../lib/clock.ts';
 import { stream } from '../lib/prng.ts';
+import { isLiar } from '../plan/members.ts';
 import type { Decision, OperatorDecision, Planner } from '../plan/plan.ts';
 import type { Reply } from '../world/observation.ts';
 import type { Actor, ActorFactory, OpenRequest, World } from '../world/world.ts';
@@ -139,6 +140,8 @@ class Operators implements Actor {
     // A node that is alone cannot be removed: nobody else is there to say so.
     if (by === undefined) return;
     const { id } = world.nodes[removed]!;
+    // It is gone, and all who ever knew it have lost their disks.
+    if (this.#isOut(removed) && others.every(({ disk }) => !disk.get('node', id))) return;
     if (id !== world.nodeName(removed)) {
       // It runs with a copy of another one's disk, which would be removed in its place.
       this.#later(() => this.#remove(at, removed));
@@ -150,6 +153,11 @@ class Operators implements Actor {
         if (!world.isRetired(removed)) world.retire(removed);
       } else this.#later(() => this.#remove(at + 1, removed));
     });
+  }
+
+  /** Nobody talks to it when the world has healed. */
+  #isOut(node: number): boolean {
+    return this.#world.isRetired(node) || isLiar(node, this.#world.options);
   }
 
   /** Writes down for the cluster that a node has other keys than it has. */
@@ -229,14 +237,17 @@ class Operators implements Actor {
     });
   }
 
-  /** The only node that knew of a removal may have got an old disk back: then it is removed again. */
+  /**
+   * Liars are removed: while one is a member, what only it may know is never refused for good. And the
+   * only node that knew of a removal may have got an old disk back: then it is removed again.
+   */
   heal(): void {
     const { nodes, cluster } = this.#world;
     for (const { index, id } of nodes) {
       const isKnown = cluster.some(
         ({ disk }) => disk.get('node', id)?.fields['status'] === 'removed',
       );
-      if (this.#world.isRetired(index) && !isKnown) this.#remove(0, index);
+      if (this.#isOut(index) && !isKnown) this.#remove(0, index);
     }
   }
 

@@ -1,6 +1,6 @@
 // The members of a world that lie: what they send to others is bent on its way out. They have valid
 // keys, so everybody must read them; inside they run the honest core. When the world heals they are
-// shut out, as operators do with a node that the log names.
+// shut out and removed, as operators do with a node that the log names.
 // Invariant: whether a message is bent, and how, is keyed by its link and the moment it is sent.
 // Never here: which lies there are (lies.ts).
 
