@@ -3,7 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { batchesFrom, entriesOfTile } from './issuance-log/rows.ts';
-import { Client } from './testing/client.ts';
+import { issue } from './testing/client.ts';
 import { Cluster } from './testing/cluster.ts';
 import type { Rig } from './testing/rig.ts';
 
@@ -12,12 +12,6 @@ const policy = { log: { id: 'log', founder: 'a', intervalMs: 1000 } };
 function loggedOn(rig: Rig): readonly string[] {
   const entries = entriesOfTile('log', 0, rig.select(batchesFrom('log', 0, 256)));
   return entries.map(({ serial }) => serial).filter((serial) => serial !== '');
-}
-
-function issue(rig: Rig, name: string): void {
-  const client = new Client(rig);
-  client.register();
-  client.certificate([name]);
 }
 
 /** With a log whose voters are all of them. */

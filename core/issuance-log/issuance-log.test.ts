@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import { LIMITS } from '../contract/limits.ts';
 import { toBase64 } from '../lib/bytes.ts';
 import type { Transaction } from '../step/transaction.ts';
-import { Client } from '../testing/client.ts';
+import { issue } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { PRIMITIVES, Rig } from '../testing/rig.ts';
 import { composed } from './composed.ts';
@@ -16,9 +16,9 @@ import {
   type LoggedEntry,
   serialAt,
 } from './rows.ts';
+import { LOG } from './testing/logged.ts';
 import { firstVotes, type Votes } from './votes.ts';
 
-const LOG = { id: 'log', founder: 'a', intervalMs: 1000 };
 const policy = { log: LOG };
 
 function entriesOf(rig: Rig): readonly LoggedEntry[] {
@@ -35,12 +35,6 @@ function loggedOn(rig: Rig): readonly string[] {
 function noteOf(rig: Rig): string {
   const { kind, id } = checkpointKey('log');
   return checkpointOf(rig.record(kind, id)).note;
-}
-
-function issue(rig: Rig, name: string): void {
-  const client = new Client(rig);
-  client.register();
-  client.certificate([name]);
 }
 
 function certificatesOf(rig: Rig): readonly string[] {

@@ -29,6 +29,7 @@ export interface LogAnswer {
   readonly size: number | null;
   /** Up to the place of the question the log has other entries there. */
   readonly isFork: boolean;
+  /** Who asks what was chosen is told them only by a node at that place that may have forgotten some. */
   readonly votes: Votes | null;
   /** `same`: it is the one that the asker has. */
   readonly batch: Batch | 'same' | null;

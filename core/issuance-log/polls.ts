@@ -96,8 +96,10 @@ export function answerPoll(
   const isSure = isReady && !log.isDoubted && log.durable.votes.voters.includes(from);
   const mayVote = isSure && asked.kind === 'vote' && isFair(tx, log, from, asked.question);
   if (!mayVote) {
-    const { accepted } = log.durable.votes;
-    return tell({ ...NO_ANSWER, size, accepted: accepted && digestOf(tx, accepted.batch) });
+    const { votes } = log.durable;
+    const accepted = votes.accepted && digestOf(tx, votes.accepted.batch);
+    const hasForgotten = asked.kind === 'learn' && !remembers(votes);
+    return tell({ ...NO_ANSWER, size, accepted, votes: hasForgotten ? votes : null });
   }
   advance(tx, log, { kind: 'asked', from, question: asked.question });
   return tell({ ...NO_ANSWER, size, votes: log.durable.votes });
@@ -146,16 +148,19 @@ export function takeAnswer(
     if (votes === null || asked.place !== place) return;
     askVoters(tx, cluster, log, advance(tx, log, { kind: 'told', from, votes }));
   } else if (log.inquiry?.place === asked.place) {
-    hear(tx, cluster, log, from, wordOf(tx, log, answer));
+    hear(tx, cluster, log, from, wordOf(tx, log, asked.have, answer));
   }
 }
 
-/** What a node says of the batch at the place where this one is. */
-function wordOf(tx: Transaction, log: IssuanceLog, { batch, accepted }: LogAnswer): Word | null {
+/** What a node says of the batch at the place where this one is. `have`: as it stood in the question. */
+function wordOf(tx: Transaction, log: IssuanceLog, have: string | null, answer: LogAnswer): Word {
+  const { batch, accepted, votes } = answer;
+  if (batch === null)
+    return { digest: accepted, hasForgotten: votes !== null && !remembers(votes) };
+  if (batch !== 'same') return { digest: digestOf(tx, batch), batch };
+  // This node may have accepted another one since it asked.
   const own = log.durable!.votes.accepted?.batch;
-  const said = batch === 'same' ? own : batch;
-  if (said != null) return { digest: digestOf(tx, said), batch: said };
-  return accepted === null ? null : { digest: accepted, batch: undefined };
+  return own && digestOf(tx, own) === have ? { digest: have, batch: own } : { digest: have };
 }
 
 /** A node that was asked has not answered. */
@@ -177,15 +182,14 @@ function hear(
   cluster: Cluster,
   log: IssuanceLog,
   from: string,
-  word: Word | null | undefined,
+  word: Word | undefined,
 ): void {
   const inquiry = log.inquiry!;
   inquiry.hear(from, word);
   if (!inquiry.isOver) return;
   const { place } = inquiry;
-  const judges = judgesOf(cluster, log, inquiry);
-  const removed = judges.filter((judge) => cluster.membership.removed.has(judge)).length;
-  const batch = place === log.size ? inquiry.outcome(judges, log.slot!.node, removed) : null;
+  const batch =
+    place === log.size ? inquiry.outcome(log.slot!, cluster.membership, log.keepers) : null;
   if (batch) {
     advance(tx, log, { kind: 'learned', place, batch });
     tx.mark('a node learned what stands in the log');
@@ -194,28 +198,6 @@ function hear(
     tx.log('error', 'gossip', message, { peer: from, place });
   }
   log.concludeInquiry(batch != null, tx.now.monoMs);
-}
-
-/**
- * The voters; of two the one that is left, when the other was removed or is this node, which has forgotten
- * what it did; where most of them are gone or have forgotten it, all members who keep the log, but for
- * those that know as little, such as nodes that have joined together.
- */
-function judgesOf(
-  { membership }: Cluster,
-  { slot, keepers }: IssuanceLog,
-  inquiry: Inquiry,
-): readonly string[] {
-  const { node, votes } = slot!;
-  const present = votes.voters.filter((voter) => {
-    return voter === node ? remembers(votes) : membership.members.has(voter);
-  });
-  const [gone] = votes.voters.filter((voter) => !present.includes(voter));
-  const isLeft = votes.voters.length === 2 && present.length === 1;
-  if (isLeft && (gone === node || membership.removed.has(gone!))) return present;
-  if (present.length * 2 > votes.voters.length) return votes.voters;
-  const members = [...keepers].filter((keeper) => membership.members.has(keeper));
-  return [node, ...members.filter((keeper) => !inquiry.isIgnorant(keeper))];
 }
 
 /** The other node was given another key or name of the log: said once for each. */

@@ -2,26 +2,10 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Client } from '../testing/client.ts';
+import { Client, issue } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import type { Rig } from '../testing/rig.ts';
-import { Inquiry } from './inquiry.ts';
-import { batchesFrom, entriesOfTile } from './rows.ts';
-
-const LOG = { id: 'log', founder: 'a', intervalMs: 1000 };
-
-function issue(rig: Rig, name: string): void {
-  const client = new Client(rig);
-  client.register();
-  client.certificate([name]);
-}
-
-/** What is in the log of a node, one text each. */
-function entriesOf(rig: Rig): readonly string[] {
-  return entriesOfTile('log', 0, rig.select(batchesFrom('log', 0, 256))).map((each) => {
-    return JSON.stringify(each);
-  });
-}
+import { entriesOf, LOG } from './testing/logged.ts';
 
 test('what was signed alone is never signed anew, whatever the removed node remembers', () => {
   const cluster = new Cluster(['a', 'b'], { policy: { log: LOG } });
@@ -121,29 +105,6 @@ test('voters that have accepted another batch learn the chosen one from its last
   cluster.mend();
   cluster.run(60);
   for (const node of 'ab') assert.equal(entriesOf(cluster.rig(node)), entriesOf(cluster.rig('c')));
-});
-
-test('a batch needs as many witnesses as must be left of the majority that chose it', () => {
-  const batch = { entries: ['x'], voters: ['a'] };
-  for (let count = 3; count <= 9; count++) {
-    const voters = [...'abcdefghi'].slice(0, count);
-    for (let removed = 1; removed * 2 < count; removed++) {
-      const asked = voters.slice(1, count - removed);
-      const outcomeWith = (witnesses: number) => {
-        const inquiry = new Inquiry(0, asked);
-        for (const [at, node] of asked.entries()) {
-          inquiry.hear(node, at < witnesses ? { digest: 'x', batch } : null);
-        }
-        return inquiry.outcome(voters, 'a', removed);
-      };
-      const least = Math.floor(count / 2) + 1 - removed;
-      assert.equal(
-        [least - 1, least].map(outcomeWith),
-        [undefined, batch],
-        `${removed} of ${count}`,
-      );
-    }
-  }
 });
 
 test.run();

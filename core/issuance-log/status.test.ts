@@ -2,23 +2,18 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Client } from '../testing/client.ts';
+import { issue } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { Rig } from '../testing/rig.ts';
 import type { LogStanding } from './status.ts';
+import { LOG } from './testing/logged.ts';
 
-const policy = { log: { id: 'log', founder: 'a', intervalMs: 1000 } };
+const policy = { log: LOG };
 
 function standingOf(rig: Rig): LogStanding {
   const { status, body } = rig.administer({ kind: 'log-status' })!;
   assert.is(status, 200);
   return JSON.parse(String(body));
-}
-
-function issue(rig: Rig, name: string): void {
-  const client = new Client(rig);
-  client.register();
-  client.certificate([name]);
 }
 
 test('without a log it says so, and what switches one on', () => {

@@ -3,18 +3,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { LIMITS } from '../contract/limits.ts';
-import { Client } from '../testing/client.ts';
+import { issue } from '../testing/client.ts';
 import { Rig } from '../testing/rig.ts';
 import { placeKey } from './rows.ts';
 
 const LOG = { id: 'log', founder: 'a', intervalMs: 60_000 };
 const policy = { log: LOG };
-
-function issue(rig: Rig, name: string): void {
-  const client = new Client(rig);
-  client.register();
-  client.certificate([name]);
-}
 
 /** Lets some seconds pass. */
 function pass(rig: Rig, seconds: number): void {

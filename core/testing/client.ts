@@ -205,3 +205,10 @@ export function path(url: string): string {
   if (!url.startsWith(BASE_URL)) throw new Error(`not a URL of the server: ${url}`);
   return url.slice(BASE_URL.length);
 }
+
+/** A new account gets a certificate for a name. */
+export function issue(rig: Rig, name: string): void {
+  const client = new Client(rig);
+  client.register();
+  client.certificate([name]);
+}
