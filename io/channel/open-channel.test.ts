@@ -221,4 +221,13 @@ test('octets and messages are counted', async () => {
   assert.is(bob.stats().octetsIn, before[1].octetsIn + sent.body.length);
 });
 
+test('a node that looks for itself at its URL and gets another key meanwhile refuses nothing', async () => {
+  const [, bob] = await pair();
+  const introduction = bob.introduce(BOB.descriptor.url);
+  const { body } = bob.answerIntroduction(introduction.body);
+  await bob.renew(rotateKemKey(BOB, NOW + 1));
+  assert.is(bob.concludeIntroduction(introduction, body).node, bob.node);
+  assert.is(bob.stats().refused.identity, 0);
+});
+
 test.run();

@@ -78,8 +78,8 @@ class ThreadedChannel implements Channel {
   readonly #sentAsks = new WeakSet<Sent>();
   readonly #askedOf = new WeakMap<Asked, { readonly hash: string; readonly boot: string }>();
   readonly #dueFast = new WeakMap<Sent | FastAsked, Pending>();
-  /** Under way, with where they go. */
-  readonly #introductions = new WeakMap<Introduction, string>();
+  /** Under way, with where they go and what this node said of itself. */
+  readonly #introductions = new WeakMap<Introduction, readonly [string, NodeDescriptor]>();
   /** URLs at which a node has introduced itself by keys of long ago. */
   readonly #outdatedAt = new Map<string, string>();
   readonly #outdated: (later: NodeDescriptor) => void;
@@ -228,7 +228,7 @@ class ThreadedChannel implements Channel {
   introduce(url: string): Introduction {
     const own = { descriptor: this.#descriptor, known: this.#memberAt(url) ?? null };
     const introduction = { body: requestIntroduction(this.#identityKey, own) };
-    this.#introductions.set(introduction, url);
+    this.#introductions.set(introduction, [url, this.#descriptor]);
     return introduction;
   }
 
@@ -245,15 +245,17 @@ class ThreadedChannel implements Channel {
 
   concludeIntroduction(introduction: Introduction, body: Uint8Array): NodeDescriptor {
     return this.#countedNow(() => {
-      const url = this.#introductions.get(introduction);
-      if (url === undefined) return refuse('unbound', 'it was answered already');
+      const [url, own] =
+        this.#introductions.get(introduction) ?? refuse('unbound', 'it was answered already');
       const said = concludeIntroduction(this.#identityKey, introduction.body, body);
       this.#introductions.delete(introduction);
       const { descriptor, known } = said;
       const { node } = descriptor;
       this.#hearOfSelf(descriptor, known);
       this.#outdatedAt.delete(url);
-      if (this.#laterOf(descriptor) === undefined) return descriptor;
+      // It has found itself, and may have got another key since it asked.
+      const isSelf = node === own.node && descriptor.madeMs >= own.madeMs;
+      if (isSelf || this.#laterOf(descriptor) === undefined) return descriptor;
       this.#outdatedAt.set(url, node);
       return refuse('identity', `node ${node} has said something later`);
     });
