@@ -194,6 +194,15 @@ test('an id that begins like an option is an id', () => {
   assert.equal(run('node', 'remove', '--', '--config'), ['node remove', ['ID', '--config']]);
   const long = `--${'a'.repeat(25)}`;
   assert.equal(run('account', 'deactivate', long), ['account deactivate', ['ID', long]]);
+  for (const order of ['-cJx0Z3kq8Lw_1uYtR5nVg', '-h3AcJx0Z3kq8Lw_1uYtR5nVgQ']) {
+    assert.equal(run('order', 'show', order), ['order show', ['ID', order]]);
+  }
+  assert.equal(run('eab', 'revoke', '-cJx0Z3kq8Lw'), ['eab revoke', ['KID', '-cJx0Z3kq8Lw']]);
+  assert.equal(run('cert', 'list', '--account', long), ['cert list', ['account', long]]);
+  for (const typo of ['--token-fiel', '--token_file', '--Token-file']) {
+    assert.match(mistake('eab', 'revoke', typo), /did you mean "--token-file"/);
+    assert.match(mistake('cert', 'list', typo), /did you mean "--token-file"/);
+  }
   const other = 'unknown option "-kid1". If that is the KID, write -- in front of it [eab revoke]';
   assert.is(mistake('eab', 'revoke', '-kid1'), other);
 });

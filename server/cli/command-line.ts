@@ -6,7 +6,6 @@
 
 import { nearest } from '../../core/lib/suggest.ts';
 import { quote } from '../../io/config/error.ts';
-import { NODE_ID } from '../../io/identity/node-id.ts';
 import type { Command, Option, OptionValues } from './command.ts';
 
 export type CommandLine =
@@ -33,6 +32,11 @@ const VERSION: Option = { name: 'version', short: 'V', doc: 'Show the version.' 
 
 /** Also what word processors make of them. */
 const DASHES = /^[-\u2013\u2014]+/;
+
+/** Ids that Akamu makes are base64url, so one in 64 begins like an option. No option is this long. */
+const MADE_ID = /^[\w-]{22,}$/;
+/** Those of binding keys are no longer than options. */
+const MADE_KID = /^[\w-]{12}$/;
 
 /** Options every level has. */
 export const GLOBAL_OPTIONS: readonly Option[] = [HELP, VERSION];
@@ -105,10 +109,15 @@ class Reader {
     return this.#end();
   }
 
-  /** Ids are base64url, so one of them may begin like an option. */
   #isOption(argument: string): boolean {
-    if (argument === '-' || NODE_ID.test(argument)) return false;
+    if (argument === '-' || MADE_ID.test(argument) || this.#isKid(argument)) return false;
     return argument.startsWith('-') || (DASHES.test(argument) && !this.#isWanted());
+  }
+
+  #isKid(argument: string): boolean {
+    if (!this.#isWanted() || this.#command!.argument!.name !== 'KID') return false;
+    const options = this.#options().map(({ name }) => `--${name}`);
+    return MADE_KID.test(argument) && nearest(argument, options) === undefined;
   }
 
   /** Whether an argument is still to come, which may begin with any character but a dash. */
@@ -185,6 +194,7 @@ class Reader {
 
   /** Whether what stands in a value's place is rather the next option. */
   #looksForgotten(value: string): boolean {
+    if (MADE_ID.test(value)) return false;
     return value.startsWith('--') || this.#options().some((option) => isSpelled(option, value));
   }
 
