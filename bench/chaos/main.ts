@@ -41,6 +41,7 @@ const wanted = options.databases;
 const databases = wanted.map((kind) => (missingFor(kind) === undefined ? kind : 'sqlite'));
 const skipped = wanted.filter((kind) => missingFor(kind) !== undefined);
 say(`cluster test: --seed ${seed} --flows ${flows} --clients ${clientCount} --seconds ${seconds}`);
+say(`chosen faults   ${options.faults.join(',')}`);
 say(`nodes           ${databases.join(', ')}`);
 for (const kind of skipped)
   say(`skipped         a node on ${kind}: ${missingFor(kind)} is not set`);
@@ -64,7 +65,7 @@ const cluster = await TestCluster.start({
 });
 
 let [passed, failed, shown, shownExcused] = [0, 0, 0, 0];
-const gate = new Gate();
+const gate = new Gate({ isCluster: true });
 const ledger = new Ledger({ isCluster: true });
 const world = {
   directoryUrl: `${cluster.baseUrl}/acme/directory`,
@@ -117,7 +118,7 @@ const endMs = performance.now() + seconds * 1000;
 while (performance.now() < endMs) {
   let what: string;
   try {
-    what = await nemesis.strike(ledger);
+    what = await nemesis.strike(ledger, options.faults);
   } catch (error) {
     what = `a fault that could not be undone: ${(error as Error).message}`;
     ledger.violations.push(what);
@@ -159,14 +160,14 @@ async function examineAll(after: string, everything: boolean): Promise<void> {
   }
   try {
     settleMs.push(await cluster.settled(SETTLE_LIMIT_MS));
-    ledger.isExcusing = false;
+    ledger.excuses = 'nothing';
     const touched = [...ledger.touched];
     for (const examiner of examiners) {
       for (const url of touched) ledger.touched.add(url);
       await examiner.examine({ everything, spent: gate.lastAccepted });
     }
   } catch (error) {
-    ledger.isExcusing = false;
+    ledger.excuses = 'nothing';
     ledger.violations.push((error as Error).message);
   }
   for (const sight of ledger.excused.slice(shownExcused).slice(0, MAX_SHOWN))

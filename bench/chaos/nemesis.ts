@@ -6,7 +6,7 @@ import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Gate } from '../crash/gate.ts';
-import type { Ledger } from '../crash/ledger.ts';
+import type { Excuses, Ledger } from '../crash/ledger.ts';
 import type { Prng } from '../crash/prng.ts';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
 import { type TestCluster, untilReady } from './cluster.ts';
@@ -15,14 +15,14 @@ import type { DatabaseKind } from './databases.ts';
 interface Fault {
   readonly name: string;
   readonly weight: number;
-  /** No node is without what another has told a client, so nothing that clients see is excused. */
-  readonly isOrderly?: true;
+  /** Of what clients notice meanwhile; absent: all of it. */
+  readonly excuses?: Excuses;
   readonly strike: (nemesis: Nemesis) => Promise<string>;
 }
 
 const FAULTS: readonly Fault[] = [
-  { name: 'restart', weight: 25, isOrderly: true, strike: (nemesis) => nemesis.restart() },
-  { name: 'kill', weight: 30, strike: (nemesis) => nemesis.kill([]) },
+  { name: 'restart', weight: 25, excuses: 'nothing', strike: (nemesis) => nemesis.restart() },
+  { name: 'kill', weight: 30, excuses: 'sights', strike: (nemesis) => nemesis.kill([]) },
   { name: 'kill all', weight: 5, strike: (nemesis) => nemesis.killAll() },
   { name: 'standstill', weight: 15, strike: (nemesis) => nemesis.standStill() },
   { name: 'one-way cut', weight: 15, strike: (nemesis) => nemesis.cutOneWay() },
@@ -30,6 +30,8 @@ const FAULTS: readonly Fault[] = [
   { name: 'wrong clock', weight: 10, strike: (nemesis) => nemesis.wrongClock() },
   { name: 'old backup', weight: 10, strike: (nemesis) => nemesis.oldBackup() },
 ];
+
+export const FAULT_NAMES: readonly string[] = FAULTS.map(({ name }) => name);
 
 const DOWN_MS = { low: 50, high: 4_000 } as const;
 const CUT_MS = { low: 500, high: 6_000 } as const;
@@ -58,11 +60,12 @@ export class Nemesis {
     this.#backups = backups;
   }
 
-  /** One fault from its beginning to its end; what was done. */
-  async strike(ledger: Pick<Ledger, 'isExcusing'>): Promise<string> {
-    let at = this.#prng.between(0, FAULTS.reduce((sum, { weight }) => sum + weight, 0) - 1);
-    const fault = FAULTS.find(({ weight }) => (at -= weight) < 0)!;
-    ledger.isExcusing = !fault.isOrderly;
+  /** One of these faults from its beginning to its end; what was done. */
+  async strike(ledger: Pick<Ledger, 'excuses'>, names: readonly string[]): Promise<string> {
+    const faults = FAULTS.filter(({ name }) => names.includes(name));
+    let at = this.#prng.between(0, faults.reduce((sum, { weight }) => sum + weight, 0) - 1);
+    const fault = faults.find(({ weight }) => (at -= weight) < 0)!;
+    ledger.excuses = fault.excuses ?? 'flows too';
     this.struck.set(fault.name, (this.struck.get(fault.name) ?? 0) + 1);
     return `${fault.name} ${await fault.strike(this)}`;
   }

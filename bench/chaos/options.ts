@@ -4,6 +4,7 @@
 import { parseArgs } from 'node:util';
 import { integerOption, readCommandLine } from '../rig/command-line.ts';
 import { DATABASE_KINDS, type DatabaseKind } from './databases.ts';
+import { FAULT_NAMES } from './nemesis.ts';
 
 export interface Options {
   /** Things clients do from beginning to end while nothing is wrong. */
@@ -11,6 +12,7 @@ export interface Options {
   readonly clients: number;
   /** For how long faults follow one another; 0: none. */
   readonly seconds: number;
+  readonly faults: readonly string[];
   readonly seed: number;
   readonly databases: readonly DatabaseKind[];
   /** The package of an earlier release, which the nodes are upgraded from. */
@@ -22,6 +24,8 @@ const USAGE = `Usage: npm run cluster -- [OPTIONS]
   --flows 500      what clients do from beginning to end, before any fault
   --clients 10     so many at once
   --seconds 120    how long faults follow one another; 0: none
+  --faults kill,restart
+                   only these; all if it is left out
   --seed N         the same faults again
   --databases sqlite,postgres,mariadb
                    of the nodes, in turn
@@ -40,6 +44,7 @@ function optionsIn(args: readonly string[]): Options {
       flows: { type: 'string', default: '500' },
       clients: { type: 'string', default: '10' },
       seconds: { type: 'string', default: '120' },
+      faults: { type: 'string', default: FAULT_NAMES.join(',') },
       seed: { type: 'string', default: String(Date.now() % 1_000_000) },
       databases: { type: 'string', default: DATABASE_KINDS.join(',') },
       from: { type: 'string' },
@@ -49,14 +54,17 @@ function optionsIn(args: readonly string[]): Options {
     flows: integerOption('flows', values.flows, 1, 100_000),
     clients: integerOption('clients', values.clients, 1, 64),
     seconds: integerOption('seconds', values.seconds, 0, 86_400),
+    faults: listOf('faults', values.faults, FAULT_NAMES),
     seed: integerOption('seed', values.seed, 0, 0xffff_ffff),
-    databases: values.databases.split(',').map(databaseKind),
+    databases: listOf('databases', values.databases, DATABASE_KINDS),
     from: values.from,
   };
 }
 
-function databaseKind(text: string): DatabaseKind {
-  const kind = DATABASE_KINDS.find((known) => known === text);
-  if (kind !== undefined) return kind;
-  throw new Error(`--databases lists some of ${DATABASE_KINDS.join(', ')}, not "${text}"`);
+function listOf<T extends string>(option: string, list: string, known: readonly T[]): readonly T[] {
+  return list.split(',').map((text) => {
+    const found = known.find((each) => each === text);
+    if (found !== undefined) return found;
+    throw new Error(`--${option} lists some of ${known.join(', ')}, not "${text}"`);
+  });
 }

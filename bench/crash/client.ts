@@ -66,7 +66,7 @@ export class CrashClient {
         this.#flows++;
       } catch (error) {
         if (error instanceof Ended) return;
-        this.#world.ledger.check(false, () => `client ${this.#name}: ${(error as Error).message}`);
+        this.#world.ledger.gaveUp(`client ${this.#name}: ${(error as Error).message}`);
         // Whatever this account was in the middle of, the next one starts afresh.
         this.#account = undefined;
         if (!(error instanceof Broken)) throw error;
@@ -135,10 +135,12 @@ export class CrashClient {
     const answer = await this.#post(account, finalize, { csr: key.csr(names) });
     this.#require(answer, [200], 'finalize');
     this.#world.ledger.see('order', order.url, account, answer.body);
+    // Most clients look at the order again, whatever finalize has said.
+    await this.#read(account, 'order', order.url);
     await this.#until(account, order, ['valid']);
     this.#lastNames = names;
     const url = fixed<string>(order, 'certificate');
-    const download = await this.#post(account, url);
+    const download = await this.#post(account, order.certificate ?? url);
     this.#require(download, [200], 'certificate');
     const { serialNumber } = new X509Certificate(download.body);
     const { ledger } = this.#world;

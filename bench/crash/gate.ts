@@ -19,6 +19,11 @@ export class Gate implements Traffic {
   slowestMs = 0;
   /** Requests that had to be made again, by why. */
   readonly troubles: { [trouble in Trouble]: number } = { badNonce: 0, unavailable: 0, broken: 0 };
+  readonly isCluster: boolean;
+
+  constructor({ isCluster = false }: { readonly isCluster?: boolean } = {}) {
+    this.isCluster = isCluster;
+  }
 
   async enter(): Promise<void> {
     while (!this.#isOpen && !this.#hasEnded) {

@@ -51,6 +51,8 @@ export interface Resource {
   /** What never changes, by name, as JSON. A name that appears later is added. */
   readonly fixed: Map<string, string>;
   readonly challenges: Map<string, string>;
+  /** The URL of an order's certificate, as it was shown last. */
+  certificate?: string;
   /** Its client did something that makes `invalid` or `deactivated` right. */
   mayFail: boolean;
 }
@@ -64,6 +66,9 @@ export interface Certificate {
   revocation: 'none' | 'asked' | 'acknowledged';
 }
 
+/** `sights`: a client may see what is behind, but has to get to the end of what it does. */
+export type Excuses = 'nothing' | 'sights' | 'flows too';
+
 export class Ledger {
   readonly accounts = new Map<string, Account>();
   readonly resources = new Map<string, Resource>();
@@ -76,7 +81,7 @@ export class Ledger {
    * While parts of a cluster cannot speak with each other a client may be shown what is behind, or
    * nothing; what counts then is only what it was told. Such sights are noted and excused.
    */
-  isExcusing = false;
+  excuses: Excuses = 'nothing';
   readonly excused: string[] = [];
   #checks = 0;
   readonly #isCluster: boolean;
@@ -101,8 +106,16 @@ export class Ledger {
   check(isRight: boolean, what: () => string): void {
     this.#checks++;
     if (isRight) return;
-    if (this.isExcusing) this.excused.push(what());
-    else this.violations.push(what());
+    (this.#isExcusing ? this.excused : this.violations).push(what());
+  }
+
+  /** A client has not got to the end of what it was doing. */
+  gaveUp(why: string): void {
+    (this.excuses === 'flows too' ? this.excused : this.violations).push(why);
+  }
+
+  get #isExcusing(): boolean {
+    return this.excuses !== 'nothing';
   }
 
   /** An acknowledged sight of an order or an authorization. */
@@ -110,13 +123,15 @@ export class Ledger {
     const body = JSON.parse(text) as Body;
     const known = this.resources.get(url);
     const resource = known ?? this.#meet(kind, url, account, body);
-    if (!this.#advance(kind, resource.status, body.status, url) && this.isExcusing) return resource;
+    if (!this.#advance(kind, resource.status, body.status, url) && this.#isExcusing)
+      return resource;
     resource.status = body.status;
     const isFailed = body.status === 'invalid' || body.status === 'deactivated';
     this.check(!isFailed || resource.mayFail, () => `${url} is ${body.status} for no reason`);
     for (const name of FIXED[kind]) this.#compareFixed(resource, name, body[name]);
     for (const challenge of body.challenges ?? []) this.seeChallenge(resource, challenge);
     if (kind === 'order') this.#seeOrder(resource, body);
+    if (body.certificate !== undefined) resource.certificate = body.certificate;
     this.touched.add(url);
     return resource;
   }
@@ -127,7 +142,7 @@ export class Ledger {
     this.#compareFixed(resource, `${type} token`, token);
     const known = resource.challenges.get(type) ?? status;
     const isForward = this.#advance('challenge', known, status, url);
-    resource.challenges.set(type, isForward || !this.isExcusing ? status : known);
+    resource.challenges.set(type, isForward || !this.#isExcusing ? status : known);
     this.touched.add(resource.url);
   }
 

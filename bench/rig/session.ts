@@ -41,6 +41,8 @@ export interface Traffic {
   answered?(tookMs: number): void;
   /** A request has to be made again. */
   troubled?(by: Trouble): void;
+  /** A cluster says badNonce also when the answer of another node was lost, or a balancer repeats. */
+  readonly isCluster?: boolean;
 }
 
 export const TROUBLES = ['badNonce', 'unavailable', 'broken'] as const;
@@ -110,6 +112,7 @@ export class Session {
         if (answer.status < 300) this.#traffic.accepted(request);
         if (answer.problem !== 'badNonce' || ++badNonces > MAX_BAD_NONCES) return answer;
         this.#traffic.troubled?.('badNonce');
+        if (this.#traffic.isCluster) isFirstTry = false;
         continue;
       }
       this.#traffic.troubled?.(reply === undefined ? 'broken' : 'unavailable');
