@@ -32,6 +32,7 @@ const RESULT = {
     rounds: 1,
     before: undefined,
     withLog: false,
+    withSticky: false,
     asJson: false,
     directory: undefined,
   },
@@ -40,7 +41,7 @@ const RESULT = {
   ownNonceMs: [1, 1, 1],
   foreignNonceMs: [1.5, 1.5, 9],
   equalMs: 80,
-  startMs: 1500,
+  startMs: [1500, 2500, 1000],
   failures: [],
 } as const;
 
@@ -61,7 +62,15 @@ test('the cluster is compared with one node, a foreign nonce with an own one', (
   const text = renderCluster(RESULT);
   assert.match(text, /through 3 nodes: 60\.0 % of what one node gives/);
   assert.match(text, /0\.50 ms more at the median/);
-  assert.match(text, /3 new nodes that were started together served after 1\.50 s/);
+  assert.match(
+    text,
+    /3 new nodes that were started together served after 1\.50 s \(at most 2\.50\)/,
+  );
+});
+
+test('clients that stay with one node are compared with those that do not', () => {
+  const parts = [...RESULT.parts, { ...part('cluster, sticky', 60), serverCpuMs: 45 }];
+  assert.match(renderCluster({ ...RESULT, parts }), /one node it costs 0\.75 of the CPU time/);
 });
 
 test('another build is compared by what a certificate costs its servers', () => {

@@ -53,7 +53,8 @@ export function renderCluster(result: ClusterResult): string {
   const cpu = (name: ClusterPart['name']): number | undefined => {
     return summaries.find((one) => one.name === name)?.serverCpuMsPerCert;
   };
-  const [now, before] = [cpu('cluster'), cpu('cluster before')];
+  const [now, before, sticky] = [cpu('cluster'), cpu('cluster before'), cpu('cluster, sticky')];
+  const [usual, slowest] = [median(result.startMs), Math.max(...result.startMs)];
   const withLog = (['one node', 'cluster'] as const).flatMap((name) => {
     const [off, on] = [name, `${name}, log` as const].map((part) => {
       return summaries.find((one) => one.name === part);
@@ -69,16 +70,20 @@ export function renderCluster(result: ClusterResult): string {
           `A certificate of the cluster costs ${figure(now / before)} of the CPU time it did before.`,
         ]
       : []),
+    ...(now && sticky
+      ? [`Where clients stay with one node it costs ${figure(sticky / now)} of the CPU time.`]
+      : []),
     ...withLog,
     `The nonce of another node costs ${figure(foreign![0] - own![0])} ms more at the median ` +
       `(own ${figure(own![0])}, foreign ${figure(foreign![0])}; ` +
       `p99 ${figure(own![1])}, ${figure(foreign![1])}).`,
     `After the load all digests were equal within ${figure(result.equalMs)} ms.`,
-    `${options.nodes} new nodes that were started together served after ${figure(result.startMs / 1000)} s.`,
+    `${options.nodes} new nodes that were started together served after ${figure(usual / 1000)} s ` +
+      `(at most ${figure(slowest / 1000)}).`,
   ];
-  const legend = `Medians over ${options.rounds} interleaved rounds of ${options.seconds} s, ${options.clients} clients, plain HTTP; every request
-goes to a node at random, so all but 1 in ${options.nodes} bring a nonce of another node. others: CPU time of
-everything but these servers and the client, as a share of all that was used.`;
+  const legend = `Medians over ${options.rounds} interleaved rounds of ${options.seconds} s, ${options.clients} clients, plain HTTP. Unless sticky, every
+request goes to a node at random, so all but 1 in ${options.nodes} bring a nonce of another node. others: CPU time
+of everything but these servers and the client, as a share of all that was used.`;
   const list = failures.map((failure) => `\n  ${failure}`).join('');
   const verdict = failures.length === 0 ? 'No failures.' : `${failures.length} FAILURES${list}`;
   const tmpfs = result.isInMemory ? ['The databases were on tmpfs; use --dir.'] : [];

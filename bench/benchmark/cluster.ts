@@ -22,6 +22,7 @@ export interface ClusterPart {
     | 'one node, log'
     | 'cluster'
     | 'cluster, log'
+    | 'cluster, sticky'
     | 'cluster before'
     | '1 account, 16 orders';
   readonly nodes: number;
@@ -40,8 +41,8 @@ export interface ClusterResult {
   readonly foreignNonceMs: readonly number[];
   /** After the load, until the digests of all nodes were the same. */
   readonly equalMs: number;
-  /** Until as many new nodes served that were started together. */
-  readonly startMs: number;
+  /** Until as many new nodes served that were started together, some times. */
+  readonly startMs: readonly number[];
   readonly failures: readonly string[];
 }
 
@@ -55,6 +56,7 @@ interface Group {
 const WARMUP_FLOWS = 2_500;
 /** In so many turns: a process that has waited for a minute has given up its compiled code. */
 const WARMUP_TURNS = 10;
+const STARTS = 5;
 const NONCE_REQUESTS = 500;
 const NONCE_WARMUP = 100;
 const ONE_ACCOUNT: Load = { name: '1 account, 16 orders', workers: 16, accounts: 1 };
@@ -79,6 +81,10 @@ export async function runCluster(
       const build = resolve(options.before);
       const nodes = await startGroup(world, 'before', options.nodes, started, { build });
       groups.push({ name: 'cluster before', nodes });
+    }
+    if (options.withSticky) {
+      const nodes = await startGroup(world, 'sticky', options.nodes, started);
+      groups.push({ name: 'cluster, sticky', nodes });
     }
     if (options.withLog) {
       const keeping = { hasLog: true };
@@ -113,7 +119,8 @@ async function measureAll(
     groups.map(async (group) => {
       const { nodes } = group;
       const any = nodes.length === 1 ? undefined : nodes.map(({ origin }) => origin);
-      return { ...group, clients: await openClients(load, nodes[0]!.directoryUrl, known, any) };
+      const own = { ...load, isSticky: group.name === 'cluster, sticky' };
+      return { ...group, clients: await openClients(own, nodes[0]!.directoryUrl, known, any) };
     }),
   );
   const shared = await openClients(ONE_ACCOUNT, cluster[0]!.directoryUrl, known, origins);
@@ -141,7 +148,8 @@ async function measureAll(
     parts.push(await measurePart(name, cluster, () => runFlows(shared, pool, { flows })));
     const equalMs = await untilEqual(cluster);
     const nonces = await measureNonces(cluster);
-    const startMs = await measureStart(world, cluster[0]!, cluster.length);
+    const startMs: number[] = [];
+    for (let i = 0; i < STARTS; i++) startMs.push(await measureStart(world, `new${i}`, cluster));
     const failures = parts.flatMap(({ name, result }) => {
       return result.failures.map((failure) => `${name}: ${failure}`);
     });
@@ -162,12 +170,17 @@ function runAfresh(
 }
 
 /** From the start of new processes, all at once on empty databases, until the last one serves. */
-async function measureStart(world: World, sameCa: ClusterNode, count: number): Promise<number> {
+async function measureStart(
+  world: World,
+  name: string,
+  like: readonly ClusterNode[],
+): Promise<number> {
+  const sameCa = like[0]!;
   const nodes: ClusterNode[] = [];
   try {
-    for (let i = 0; i < count; i++) {
+    for (let i = 0; i < like.length; i++) {
       nodes.push(
-        await ClusterNode.create(world, { name: `new-${i}`, baseUrl: sameCa.baseUrl }, sameCa),
+        await ClusterNode.create(world, { name: `${name}-${i}`, baseUrl: sameCa.baseUrl }, sameCa),
       );
     }
     const startedMs = performance.now();

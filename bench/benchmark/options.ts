@@ -67,6 +67,8 @@ export interface ClusterBenchOptions {
   readonly before: string | undefined;
   /** Whether one node and a cluster that keep the issuance log take part. */
   readonly withLog: boolean;
+  /** Whether a cluster takes part whose clients stay with one node each. */
+  readonly withSticky: boolean;
   readonly asJson: boolean;
   readonly directory: string | undefined;
 }
@@ -149,6 +151,7 @@ cluster: what several nodes cost and give, clients choosing a node at random for
   --rounds 3           interleaved rounds; medians are printed
   --before CHECKOUT    a cluster of another built checkout takes part
   --log                one node and a cluster that keep the issuance log take part
+  --sticky             a cluster takes part whose clients stay with one node each
 
 log: what the issuance log costs when it is short, and when it is long
   --from 10000         entries of the short one
@@ -188,6 +191,7 @@ const flags = {
   quick: { type: 'boolean' },
   before: { type: 'string' },
   log: { type: 'boolean' },
+  sticky: { type: 'boolean' },
   dir: { type: 'string' },
   json: { type: 'boolean' },
   help: { type: 'boolean', short: 'h' },
@@ -202,7 +206,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   gossip: ['quick', 'dir', 'json'],
   log: ['from', 'to', 'dir', 'json'],
   search: ['records', 'rounds', 'dir', 'json'],
-  cluster: ['nodes', 'clients', 'seconds', 'rounds', 'before', 'log', 'dir', 'json'],
+  cluster: ['nodes', 'clients', 'seconds', 'rounds', 'before', 'log', 'sticky', 'dir', 'json'],
 };
 
 /** Where the database servers of tests are. */
@@ -315,6 +319,7 @@ function clusterOptions(values: Values): ClusterBenchOptions {
     rounds: wholeNumber('rounds', values.rounds ?? '3', 1, 100),
     before: values.before,
     withLog: values.log ?? false,
+    withSticky: values.sticky ?? false,
     ...place(values),
   };
 }

@@ -19,6 +19,8 @@ const UTC_TIME = Buffer.from('170d', 'hex');
 const TIME_OCTETS = 13;
 
 export class DerTemplate {
+  /** One serial number in 256 is shorter than the others. */
+  readonly serialOctets: number;
   readonly #der: Buffer;
   readonly #names: readonly number[];
   readonly #point: number;
@@ -37,8 +39,13 @@ export class DerTemplate {
     this.#point = this.#one(POINT) + POINT.length;
     const keyId = this.#der.indexOf(SUBJECT_KEY_ID);
     this.#keyId = keyId < 0 ? keyId : keyId + SUBJECT_KEY_ID.length;
-    this.#serial = serial === undefined ? -1 : this.#one(Buffer.from(serial, 'hex'));
-    this.#times = this.#all(UTC_TIME).map((at) => at + UTC_TIME.length);
+    const integer = Buffer.from(serial?.replace(/^[89a-f]/, '00$&') ?? '', 'hex');
+    this.#serial = serial === undefined ? -1 : this.#one(integer);
+    this.serialOctets = integer.length;
+    // Two octets like these may stand in a serial number as well.
+    this.#times = this.#all(UTC_TIME)
+      .map((at) => at + UTC_TIME.length)
+      .filter((at) => /^\d{12}Z$/.test(this.#der.toString('latin1', at, at + TIME_OCTETS)));
     this.#signature = this.#numbers();
     if (this.#names.length === 0) throw new Error(`no ${name} in the template`);
   }

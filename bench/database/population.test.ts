@@ -72,9 +72,19 @@ test('certificates are whole, for the name of their order, and refer to each oth
   }
 });
 
-function recordsOf(count: number, seed: number): readonly Record[] {
+test('a model whose serial number began with a zero octet makes whole certificates too', () => {
+  for (const serial of [/^[0-7].{29}$/, /^[89a-f].{29}$/]) {
+    const records = recordsOf(7, 1, modelsOf(nameOf(0), serial));
+    const { id, fields } = records.find(({ kind }) => kind === 'certificate')!;
+    const { der } = valueIn(fields['made']) as { der: string };
+    assert.is(new X509Certificate(Buffer.from(der, 'base64')).serialNumber.toLowerCase(), id);
+  }
+});
+
+function recordsOf(count: number, seed: number, models = MODELS): readonly Record[] {
   const start = emptyReplica(`${NODE}.1`, 'boot');
-  return [...populate(options(count, seed), start, HASH)].flatMap(({ records }) => records);
+  const batches = populate({ ...options(count, seed), models }, start, HASH);
+  return [...batches].flatMap(({ records }) => records);
 }
 
 function options(count: number, seed: number): Parameters<typeof populate>[0] {
@@ -86,12 +96,12 @@ function valueIn(field: unknown): unknown {
 }
 
 /** As a node leaves them after one issuance; the certificate is a real one. */
-function modelsOf(name: string): Models {
+function modelsOf(name: string, serial = /./): Models {
   const csr = toBase64Url(makeCsr(name));
   const at = `0190a0a0a0a0-0000-${NODE}`;
   const first = (value: object): object => ({ at, value });
   const identifiers = [{ type: 'dns', value: name }] as const;
-  const issued = issue(csr, identifiers);
+  const issued = issue(csr, identifiers, serial);
   const times = { createdMs: NOW_MS, expiresMs: NOW_MS + 1 };
   const owner = { epoch: 1, claimedAt: at, node: NODE, renewals: 0, released: false };
   const of = (kind: string, id: string, fields: object): Record => {
@@ -128,7 +138,11 @@ function modelsOf(name: string): Models {
   };
 }
 
-function issue(csr: string, identifiers: readonly { type: 'dns'; value: string }[]) {
+function issue(
+  csr: string,
+  identifiers: readonly { type: 'dns'; value: string }[],
+  serial: RegExp,
+) {
   const directory = mkdtempSync(join(tmpdir(), 'akamu-population-'));
   try {
     const ca = openCa(
@@ -143,10 +157,13 @@ function issue(csr: string, identifiers: readonly { type: 'dns'; value: string }
       },
       { nowMs: NOW_MS, random: (length) => new Uint8Array(randomBytes(length)) },
     );
-    const request = { ca: 'default', order: 'o', identifiers, csr, notBeforeMs: NOW_MS };
-    const result = ca.issue(request);
-    if (!result.ok) throw new Error(result.detail);
-    return result.certificate;
+    for (let order = 0; order < 10_000; order++) {
+      const request = { ca: 'default', order: `o${order}`, identifiers, csr, notBeforeMs: NOW_MS };
+      const result = ca.issue(request);
+      if (!result.ok) throw new Error(result.detail);
+      if (serial.test(result.certificate.serial)) return result.certificate;
+    }
+    throw new Error(`no serial number is like ${serial}`);
   } finally {
     rmSync(directory, { recursive: true });
   }

@@ -130,7 +130,7 @@ class Maker {
   #issuance(createdMs: number, name: string): readonly Change[] {
     const { authorization, order, certificate } = this.#models;
     const [authorizationId, orderId] = [this.#id(16), this.#id(16)];
-    const serial = this.#random.take(16);
+    const serial = this.#random.take(this.#der.serialOctets);
     // A positive INTEGER of just so many octets.
     serial[0] = (serial[0]! & 0x7f) | 0x40;
     const serialHex = toHex(serial);

@@ -19,6 +19,8 @@ export interface Load {
   readonly name: string;
   readonly workers: number;
   readonly accounts: number;
+  /** Of several nodes each worker asks only one. */
+  readonly isSticky?: boolean;
 }
 
 export interface LoadResult {
@@ -57,7 +59,8 @@ export async function openClients(
     const key = keys[i % keys.length]!;
     const firstPollMs = firstPollMsFor(load.workers);
     const settings = { directoryUrl, key, keyAuthorizations, firstPollMs };
-    const client = new AcmeClient(nodes === undefined ? settings : { ...settings, nodes });
+    const own = nodes?.filter((_, at) => !load.isSticky || at === i % nodes.length);
+    const client = new AcmeClient(own === undefined ? settings : { ...settings, nodes: own });
     await client.register();
     clients.push(client);
   }
