@@ -49,7 +49,7 @@ async function runAll(processes) {
 /** Resolves with its last words, in which uvu counts. */
 function runPart(at, count) {
   const color = process.stdout.isTTY ? { FORCE_COLOR: '1' } : {};
-  const child = spawn(process.execPath, ['test.js', pattern, String(at), String(count)], {
+  const child = spawn(process.execPath, [import.meta.filename, pattern, String(at), String(count)], {
     env: { ...process.env, ...color },
     stdio: ['ignore', 'pipe', 'pipe'],
   });

@@ -1,4 +1,4 @@
-// Compiles the program into dist/: `node build.js`. With `--clean` it begins with nothing, so that a
+// Compiles the program into dist/: `node bench/build.js`. With `--clean` it begins with nothing, so that a
 // package never has a file whose source is gone.
 // Without the compiler, what was compiled before is kept for running, but never packed.
 // Never here: anything that needs an installed package, since some may be missing.
@@ -6,7 +6,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, rmSync } from 'node:fs';
 
-process.chdir(import.meta.dirname);
+process.chdir(`${import.meta.dirname}/..`);
 process.exitCode = existsSync('node_modules/typescript') ? compile() : explain();
 
 function compile() {

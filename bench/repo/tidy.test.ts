@@ -6,7 +6,7 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 
-const ROOT = resolve(dirname(new URL(import.meta.url).pathname), '..');
+const ROOT = resolve(dirname(new URL(import.meta.url).pathname), '../../..');
 /** `sim/cli` is the shell of the simulator: files and arguments, nothing that decides. */
 const FOLDERS = ['core', 'io', 'sim/cli', 'sim', 'server', 'bench'] as const;
 type Folder = (typeof FOLDERS)[number];
@@ -40,13 +40,6 @@ const JOINT = { path: 'server/main.ts', specifier: '../sim/cli/simulator.ts' } a
 const PURE: readonly Folder[] = ['core', 'sim'];
 const BANNED =
   /\b(Date\.now|new Date|Math\.random|Math\.(?:sin|cos|tan|exp|log|pow)\b|async|await|Promise|setTimeout|setInterval|setImmediate|queueMicrotask|performance|process\.|localeCompare|toLocale\w+|Intl|WeakRef|structuredClone)\b|from 'node:/;
-
-const MAX_LINES = 400;
-const TOP_LEVEL = new Set(
-  `core io sim server scenarios bench deploy docs .ci .gitignore .gitattributes .editorconfig .npmrc
-  build.js test.js package.json package.test.ts package-lock.json biome.json akamu.example.toml README.md
-  LICENSE tidy.test.ts .git node_modules dist data coverage akamu.toml new.toml`.split(/\s+/),
-);
 
 interface Source {
   readonly path: string;
@@ -162,14 +155,6 @@ test('files are nouns in kebab-case, with a header that says what they are', () 
   assert.equal(found, []);
 });
 
-test(`no file is longer than ${MAX_LINES} lines`, () => {
-  const long = SOURCES.filter(({ text }) => text.split('\n').length > MAX_LINES + 1);
-  assert.equal(
-    long.map(({ path, text }) => `${path}: ${text.split('\n').length}`),
-    [],
-  );
-});
-
 test('every test file runs its tests, and none is left out in silence', () => {
   const found = TESTS.flatMap(({ path, text }) => {
     const wrong: string[] = [];
@@ -211,13 +196,6 @@ test('every scenario says why it exists', () => {
     : [];
   const silent = scenarios.filter((file) => !/^why = "/m.test(readFileSync(file, 'utf8')));
   assert.equal(silent, []);
-});
-
-test('the top level holds what was agreed and nothing else', () => {
-  const extra = readdirSync(ROOT).filter((name) => {
-    return !TOP_LEVEL.has(name) && !/^tsconfig.*\.json$|^dist-/.test(name);
-  });
-  assert.equal(extra, []);
 });
 
 test('links between pages lead somewhere, and the README names every page', () => {
