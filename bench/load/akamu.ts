@@ -6,7 +6,8 @@
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { freePorts, getText, type Launch, ServerProcess } from '../rig/server-process.ts';
+import { freeStablePorts } from '../rig/ports.ts';
+import { getText, type Launch, ServerProcess } from '../rig/server-process.ts';
 import type { World } from '../rig/world.ts';
 import type { Target, TargetPlan } from './target.ts';
 
@@ -27,7 +28,7 @@ export function planAkamu(world: World, { rounds, isTls }: AkamuOptions): Target
 
 async function startAkamu(world: World, name: string, isTls: boolean): Promise<Target> {
   if (!existsSync(entryPoint)) throw new Error(`${entryPoint} is missing: build first`);
-  const [port = 0, adminPort = 0] = await freePorts(2);
+  const [port = 0, adminPort = 0] = await freeStablePorts(2);
   const baseUrl = `${isTls ? 'https' : 'http'}://127.0.0.1:${port}`;
   const admin = `http://127.0.0.1:${adminPort}`;
   // A directory for each start: a restarted server must not find what the one before has left.

@@ -8,7 +8,8 @@ import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Link } from '../rig/link.ts';
-import { freePorts, getText, ServerProcess } from '../rig/server-process.ts';
+import { freeStablePorts } from '../rig/ports.ts';
+import { getText, ServerProcess } from '../rig/server-process.ts';
 import type { World } from '../rig/world.ts';
 
 export interface NodeOptions {
@@ -76,7 +77,7 @@ export class ClusterNode {
     options: NodeOptions,
     sameCa?: ClusterNode,
   ): Promise<ClusterNode> {
-    const ports = await freePorts(3);
+    const ports = await freeStablePorts(3);
     const link = options.isLinked ? await Link.open(ports[2]!, ports[1]!) : undefined;
     const node = new ClusterNode(world, options, ports, link);
     mkdirSync(node.directory, { recursive: true });

@@ -5,7 +5,8 @@
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePorts, type Launch, ServerProcess } from '../rig/server-process.ts';
+import { freeStablePorts } from '../rig/ports.ts';
+import { type Launch, ServerProcess } from '../rig/server-process.ts';
 import type { World } from '../rig/world.ts';
 import type { Target, TargetPlan } from './target.ts';
 
@@ -21,7 +22,7 @@ export function planPebble(world: World, { rounds, isValidating }: PebbleOptions
 }
 
 async function startPebble(world: World, name: string, isValidating: boolean): Promise<Target> {
-  const [port = 0, managementPort = 0] = await freePorts(2);
+  const [port = 0, managementPort = 0] = await freeStablePorts(2);
   const directoryUrl = `https://127.0.0.1:${port}/dir`;
   const configFile = join(world.directory, `pebble-${port}.json`);
   writeFileSync(configFile, JSON.stringify(configuration(world, port, managementPort)));
