@@ -30,7 +30,7 @@ const ROOMS: { readonly [top: string]: string } = {
   io: 'driver store channel identity config validate config/setting files crypto .',
   server: '. cli console welcome http admin duty records node peer issuance-log ca x509 host',
   sim: 'cli viewer mutants scenario . trace promise check actor world plan exhaustive lib',
-  bench: 'deploy benchmark interop chaos crash database load rig',
+  bench: 'tests deploy benchmark interop chaos crash database load rig',
 };
 
 /** The program joins the server with the simulator, which it loads only when that is asked for. */

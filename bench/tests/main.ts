@@ -1,78 +1,48 @@
-// Runs the compiled tests: `node test.js [PATTERN]`, a regular expression for their names below dist/.
-// They share several processes, since most of them wait for something most of the time.
-// Invariant: every file runs once, and what it says stays together.
+// The test runner behind `npm test`, `npm run test:all` and `npm run test:laws`. It uses more
+// processes than there are cores, because many tests wait for servers.
+// Invariant: the summary names every file that failed and everything that was left out.
 
-import { spawn } from 'node:child_process';
 import { availableParallelism } from 'node:os';
-import { stripVTControlCharacters } from 'node:util';
-import { parse } from 'uvu/parse';
-import { run } from 'uvu/run';
+import { type Counts, conclude } from '../rig/verdict.ts';
+import { type FileResult, runBatch } from './batch.ts';
+import { findTests, isSelected } from './files.ts';
+import { readOptions } from './options.ts';
+import { readTimes, recordTimes, schedule } from './schedule.ts';
 
-const TESTS = /\.test\.js$/;
-/** What uvu says first of each file; it may be coloured. */
-const NEXT_FILE = /\n(?=\S+\.test\.js\S*\n)/;
-const COUNTS = ['Total', 'Passed', 'Skipped'];
-
-const [pattern = '', part, parts] = process.argv.slice(2);
-if (part === undefined) await runAll(availableParallelism() + 1);
-else {
-  const suites = await find();
-  await run(suites.filter((_, at) => at % Number(parts) === Number(part)));
+const options = readOptions();
+const matching = findTests(options.patterns);
+const files = matching.filter((file) => isSelected(options.selection, file));
+if (files.length === 0) {
+  const hint = matching.length > 0 ? '; npm run test:all has some that do' : '';
+  console.error(`none of these test files matches ${options.patterns.join(' or ')}${hint}`);
+  process.exit(2);
 }
 
-async function find() {
-  const { suites } = await parse('dist', pattern);
-  return suites.filter(({ name }) => TESTS.test(name));
+const startMs = performance.now();
+const results: FileResult[] = [];
+const batches = schedule(files, readTimes(), availableParallelism() + 1);
+await Promise.all(batches.map((batch) => runBatch(batch, options, report)));
+if (options.isRecording) recordTimes(new Map(results.map(({ file, secs }) => [file, secs])));
+summarize();
+
+function report(result: FileResult): void {
+  results.push(result);
+  process.stdout.write(result.output);
 }
 
-async function runAll(processes) {
-  const startedMs = performance.now();
-  const suites = await find();
-  if (suites.length === 0) throw new Error(`no test below dist/ is called ${pattern}`);
-  const count = Math.min(processes, suites.length);
-  const ended = await Promise.all(Array.from({ length: count }, (_, at) => runPart(at, count)));
-  const sums = COUNTS.map((name) => {
-    const sum = ended.reduce((total, { text }) => total + countIn(text, name), 0);
-    return `  ${`${name}:`.padEnd(10)} ${sum}\n`;
-  });
-  const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
-  const unfinished = ended.filter(({ isFinished }) => !isFinished);
-  for (const { reason, text } of unfinished) {
-    process.stdout.write(
-      `\n FAIL  tests ended early, with ${reason}, after:\n${text.slice(-2000)}\n`,
-    );
-  }
-  process.stdout.write(`\n${sums.join('')}  Duration:  ${seconds} s\n\n`);
-  process.exitCode = ended.every(({ code }) => code === 0) ? 0 : 1;
+function summarize(): void {
+  const skipped = results.flatMap(({ output }) => output.match(/^skipped: .*/gm) ?? []);
+  const slow = options.selection === 'quick' ? matching.filter((f) => !files.includes(f)) : [];
+  const failed = new Set(results.filter(({ failed }) => failed > 0).map(({ file }) => file));
+  printList('Skipped:', skipped.map((line) => line.slice('skipped: '.length)).sort());
+  printList('Slow tests, run by npm run test:all:', slow);
+  printList('Failed:', [...failed].sort());
+  const secs = ((performance.now() - startMs) / 1000).toFixed(1);
+  console.log(`\n${files.length} of the test files ran in ${secs} s, with seed ${options.seed}`);
+  const sum = (name: keyof Counts): number => results.reduce((n, result) => n + result[name], 0);
+  conclude({ passed: sum('passed'), failed: sum('failed'), skipped: sum('skipped') });
 }
 
-/** Resolves with its last words, in which uvu counts. */
-function runPart(at, count) {
-  const color = process.stdout.isTTY ? { FORCE_COLOR: '1' } : {};
-  const child = spawn(process.execPath, [import.meta.filename, pattern, String(at), String(count)], {
-    env: { ...process.env, ...color },
-    stdio: ['ignore', 'pipe', 'pipe'],
-  });
-  let text = '';
-  const take = (chunk) => {
-    text += chunk;
-    const files = text.split(NEXT_FILE);
-    text = files.pop();
-    for (const file of files) process.stdout.write(`${file}\n`);
-  };
-  child.stdout.setEncoding('utf8').on('data', take);
-  child.stderr.setEncoding('utf8').on('data', take);
-  return new Promise((resolve, reject) => {
-    child.once('error', reject).once('close', (code, signal) => {
-      const end = text.search(/\n\s*Total: /);
-      const isFinished = end >= 0;
-      if (isFinished) process.stdout.write(`${text.slice(0, end)}\n`);
-      const reason = signal ?? `code ${code}`;
-      resolve({ code, reason, isFinished, text: stripVTControlCharacters(text) });
-    });
-  });
-}
-
-function countIn(text, name) {
-  return Number(new RegExp(`^ *${name}: +(\\d+)`, 'm').exec(text)?.[1] ?? 0);
+function printList(title: string, lines: readonly string[]): void {
+  if (lines.length > 0) console.log(`\n${title}\n${lines.map((line) => `  ${line}`).join('\n')}`);
 }

@@ -25,7 +25,7 @@ test('RFC 3492 §6.2: property: every text comes through, and is known by its la
       fc.pre(label !== '' && label.length < 64);
       assert.is(aLabelFault(label), undefined);
     }),
-    { seed: 7, numRuns: 300 },
+    { numRuns: 300 },
   );
 });
 

@@ -38,7 +38,6 @@ test('a network covers the addresses that share its first bits, and no other fam
       assert.is(covers(left, address), isShared);
       assert.is(covers(left, new Uint8Array(20 - address.length)), false);
     }),
-    { seed: 1 },
   );
 });
 
@@ -50,7 +49,6 @@ test('a network is read as it is written, and without its host it is the same ne
       assert.ok(covers(any, plain.prefix) && covers(plain, any.prefix));
       assert.match(bitsOf(plain.prefix).slice(any.bits), /^0*$/);
     }),
-    { seed: 1 },
   );
   assert.equal(parseNetwork('::1'), parseNetwork('::1/128'));
   assert.is(bytesToIp(parseNetwork('10.1.2.3')!.prefix), '10.1.2.3');

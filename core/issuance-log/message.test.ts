@@ -119,7 +119,7 @@ test('whatever a peer asks, it gets one answer, and the node goes on', () => {
       const told = rig.outbox.filter(({ kind }) => kind === 'tell');
       assert.is(told.length, 1);
     }),
-    { seed: 16, numRuns: 150 },
+    { numRuns: 150 },
   );
 });
 

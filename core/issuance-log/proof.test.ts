@@ -64,7 +64,7 @@ test('property: an inclusion proof gives the hash of its subtree, and no altered
       assert.not.ok(proves(at, hashes[index]!, proof), 'another place');
       assert.not.ok(proves(index, hashes[at]!, proof), 'another entry');
     }),
-    { seed: 7, numRuns: 200 },
+    { numRuns: 200 },
   );
 });
 
@@ -84,7 +84,7 @@ test('property: a consistency proof holds for its subtree and log, and no altere
       assert.not.ok(isConsistent(sha256, { ...part, hash: other }, whole, proof));
       assert.not.ok(isConsistent(sha256, part, { ...whole, hash: other }, proof));
     }),
-    { seed: 7, numRuns: 200 },
+    { numRuns: 200 },
   );
 });
 

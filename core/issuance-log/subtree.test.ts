@@ -41,7 +41,7 @@ test('property: two subtrees cover any interval, and begin little before it', ()
       assert.ok(left.start <= start);
       assert.ok(start === end || start - left.start < left.end - start);
     }),
-    { seed: 7, numRuns: 1000 },
+    { numRuns: 1000 },
   );
 });
 

@@ -40,7 +40,7 @@ test('property: a log that grows in any steps has the hash and the tiles of one 
       assert.equal([...log.rows].sort(), [...once.rows].sort());
       assert.equal(subtreeHash(log, { start: 0, end: log.size }), treeHash(entries));
     }),
-    { seed: 7, numRuns: 30 },
+    { numRuns: 30 },
   );
 });
 
@@ -50,7 +50,7 @@ test('property: tiles of a longer log give the hashes that the log had before', 
     fc.property(fc.integer({ min: 0, max: 1000 }), (size) => {
       assert.equal(subtreeHash(log, { start: 0, end: size }), treeHash(numbered(0, size)));
     }),
-    { seed: 7, numRuns: 30 },
+    { numRuns: 30 },
   );
 });
 

@@ -3,6 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../lib/json.ts';
 import { VALUES } from '../replica/testing/values.ts';
+import { runs } from '../testing/runs.ts';
 import { sameJson } from './canonical.ts';
 import {
   claim,
@@ -65,7 +66,7 @@ for (const [name, values] of Object.entries(VALUES)) {
         assert.ok(sameJson(left, right));
         assert.is(lattice.leq(a, b), sameJson(lattice.join(a, b), b));
       }),
-      { numRuns: 1000 },
+      runs(1000),
     );
   });
 }

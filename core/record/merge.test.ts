@@ -3,6 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../lib/json.ts';
 import { fieldsOf } from '../replica/testing/values.ts';
+import { runs } from '../testing/runs.ts';
 import { sameJson } from './canonical.ts';
 import { compare, type Fields, joinFields, mergeRecord } from './merge.ts';
 import type { Record } from './record.ts';
@@ -16,7 +17,7 @@ import {
 } from './schema.ts';
 
 const KINDS = Object.keys(SCHEMA) as Kind[];
-const RUNS = { numRuns: 300, seed: 1 };
+const RUNS = runs(300);
 
 /** A tombstone has no other fields: `join` with nothing brings any content into that form. */
 function formed(kind: string, fields: Fields): Fields {

@@ -92,7 +92,6 @@ test('whatever a peer sends makes short terms with a time, and not too many', ()
         assert.ok(Number.isSafeInteger(atMs));
       }
     }),
-    { seed: 1 },
   );
 });
 

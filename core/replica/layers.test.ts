@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { runs } from '../testing/runs.ts';
 import { amended, placesOf } from './layers.ts';
 import {
   beyond,
@@ -83,7 +84,7 @@ test('what is found out about two vectors does not depend on their layers', () =
       if (places !== undefined) for (const [origin] of but) assert.ok(places.includes(origin));
       if (but.length > 0) assert.is(differences(a, b, but.length - 1), undefined);
     }),
-    { numRuns: 500 },
+    runs(500),
   );
 });
 

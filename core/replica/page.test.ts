@@ -3,6 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../lib/json.ts';
 import { first } from '../record/lattice.ts';
+import { runs } from '../testing/runs.ts';
 import { type Ask, askToJson, type Page, pageToJson, readAsk, readPage } from './page.ts';
 
 const AT = '000000000001-0000-a';
@@ -106,7 +107,7 @@ test('a page damaged anywhere is refused or still a valid page, and never an exc
       const page = readPage(bad);
       if (page !== undefined) assert.equal(pageToJson(page), bad);
     }),
-    { numRuns: 2000 },
+    runs(2000),
   );
 });
 

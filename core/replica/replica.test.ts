@@ -9,6 +9,7 @@ import { DAY_MS } from '../lib/time.ts';
 import { first, last } from '../record/lattice.ts';
 import type { Record } from '../record/record.ts';
 import { expiresMsOf, isDeletable, isTombstone } from '../record/schema.ts';
+import { runs } from '../testing/runs.ts';
 import { digestFrom } from './digest.ts';
 import { readPage } from './page.ts';
 import {
@@ -201,23 +202,18 @@ const steps = fc.array(
   fc.tuple(fc.constantFrom(...(WEIGHTED as (keyof typeof OPS)[])), fc.nat(7), fc.nat(7), fc.nat(7)),
   { maxLength: 120, size: 'max' },
 );
+const history = fc.tuple(fc.integer({ min: 2, max: 4 }), fc.constantFrom(1, 2, 3, 50), steps);
 
 test('replicas never cover what they do not hold, and end up the same', () => {
-  const reached = new Set<string>();
-  const runs = Number(process.env['REPLICA_RUNS'] ?? 250);
-  const seed = Number(process.env['REPLICA_SEED'] ?? 42);
   fc.assert(
-    fc.property(
-      fc.integer({ min: 2, max: 4 }),
-      fc.constantFrom(1, 2, 3, 50),
-      steps,
-      (n, size, list) => {
-        for (const name of run(n, size, list).reached) reached.add(name);
-      },
-    ),
-    { numRuns: runs, seed, includeErrorInReport: true },
+    fc.property(history, (drawn) => void run(...drawn)),
+    { ...runs(250), includeErrorInReport: true },
   );
-  const wanted = [
+});
+
+// With a seed of its own, so that it holds whatever --seed and --runs say.
+test('random histories reach every interesting state', () => {
+  const missing = new Set([
     'agreed',
     'counted',
     'expired',
@@ -228,8 +224,12 @@ test('replicas never cover what they do not hold, and end up the same', () => {
     'reconciled',
     'restored',
     'settled',
-  ];
-  assert.equal([...reached].sort(), wanted, 'every interesting thing has happened');
+  ]);
+  for (const drawn of fc.sample(history, { numRuns: 250, seed: 42 })) {
+    for (const name of run(...drawn).reached) missing.delete(name);
+    if (missing.size === 0) break;
+  }
+  assert.equal([...missing], []);
 });
 
 // Histories that were once enough to break one of the rules, kept as they were shrunk.

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { isTable } from './check.ts';
 import { indexToml, MAX_DEPTH, type Path, type Span } from './locate.ts';
 
-const RUNS = { numRuns: 300, seed: 20261122 };
+const RUNS = { numRuns: 300 };
 
 /** Every key and element of a parsed text. */
 function pathsOf(value: unknown, path: Path = []): readonly Path[] {

@@ -36,7 +36,6 @@ test('whatever is answered, the server takes it without a warning, and takes wha
       const all = readConfig(text.replace(/^#(?! )/gm, ''), 'akamu.toml');
       assert.ok(all.ok, JSON.stringify(all));
     }),
-    { seed: 1 },
   );
 });
 

@@ -168,7 +168,7 @@ test('whatever bytes there are, their kind is found or not, and nothing is throw
       const all = Buffer.concat(valuesIn(bytes));
       assert.ok(all.equals(bytes));
     }),
-    { seed: 1, numRuns: 2000 },
+    { numRuns: 2000 },
   );
 });
 

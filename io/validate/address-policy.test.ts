@@ -96,7 +96,7 @@ test('of private addresses those in a named network are probed, and no others', 
       const isNamed = named.some((network) => covers(network, ipToBytes(address)!));
       assert.is(refusalOf(address, named) === undefined, isNamed);
     }),
-    { numRuns: 1000, seed: 1 },
+    { numRuns: 1000 },
   );
 });
 
@@ -108,7 +108,7 @@ test('to name networks never allows more than to allow all, nor less than to all
       if (refusalOf(text, true) !== undefined) assert.is(isProbed, false);
       if (refusalOf(text, false) === undefined) assert.is(isProbed, true);
     }),
-    { numRuns: 1000, seed: 1 },
+    { numRuns: 1000 },
   );
 });
 
@@ -128,7 +128,7 @@ test('IPv4 inside IPv6 is judged by the networks of IPv4, whatever the IPv6 netw
       const [inside, outside] = [refusalOf(ipv4, named), refusalOf(form(hex), named)];
       assert.is(inside === undefined, outside === undefined);
     }),
-    { numRuns: 1000, seed: 1 },
+    { numRuns: 1000 },
   );
   assert.is(refusalOf('::ffff:10.0.0.1', networks('::/0', '192.168.0.0/16'))?.optional, true);
   assert.is(refusalOf('::ffff:10.0.0.1', networks('10.0.0.0/8')), undefined);

@@ -51,7 +51,7 @@ test('property: whatever stands behind the header, there is an answer or a sente
       };
       assert.match(await ask(), /^\[|malformed/);
     }),
-    { seed: 3, numRuns: 100 },
+    { numRuns: 100 },
   );
 });
 

@@ -21,7 +21,7 @@ test('what no node of this cluster has written opens nothing', () => {
         return changed === sealed || openSession(KEY, changed) === undefined;
       },
     ),
-    { seed: 3, numRuns: 500 },
+    { numRuns: 500 },
   );
   for (const text of ['', '.', 'a.b', 'x'.repeat(9_999)]) {
     assert.is(openSession(KEY, text), undefined);

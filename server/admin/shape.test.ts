@@ -73,7 +73,7 @@ test('whatever is sent, what comes out has the shape', () => {
       assert.equal(readBody(SHAPE, values), values);
       assert.ok('serial' in values);
     }),
-    { seed: 17, numRuns: 500 },
+    { numRuns: 500 },
   );
 });
 

@@ -9,6 +9,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Identifier } from '../../core/contract/identifier.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
+import { skip } from '../../core/testing/skip.ts';
 import { toPem } from '../../io/files/pem.ts';
 import { readCsr } from '../x509/csr.ts';
 import { type CaKeyType, generateCaKey } from '../x509/keys.ts';
@@ -204,7 +205,7 @@ function defineTests(): void {
 
 const version = openssl('version');
 if (version.ok) defineTests();
-else console.log('skipped: there is no openssl on the PATH to check our certificates with');
+else skip(test, 'checking certificates with OpenSSL', 'openssl is not installed');
 
 test.after(() => rmSync(directory, { recursive: true, force: true }));
 

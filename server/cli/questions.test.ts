@@ -36,7 +36,6 @@ test('what is proposed can be taken, however the machine is called', () => {
       const read = readConfig(starterConfig(answers), 'test');
       assert.ok(read.ok, JSON.stringify(read));
     }),
-    { seed: 1 },
   );
 });
 

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { skip } from '../../core/testing/skip.ts';
 
 const MAIN = fileURLToPath(new URL('../main.js', import.meta.url));
 /** Runs a shell at a terminal, types a text once something is asked, or before, and prints what is seen. */
@@ -69,6 +70,6 @@ if (HAS_PYTHON) {
       assert.match(seen, /nothing was written\ncode 1\n$/);
     }
   });
-} else console.log('skipped: questions at a terminal (there is no python3 to make one)');
+} else skip(test, 'prompts at a terminal', 'python3 is not installed');
 
 test.run();

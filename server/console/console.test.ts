@@ -191,7 +191,7 @@ test('no text of anybody else becomes markup, whatever page shows it', () => {
       }
       assert.ok(shown >= count, 'each page shows at least its own answer');
     }),
-    { seed: 1, numRuns: 60 },
+    { numRuns: 60 },
   );
 });
 

@@ -239,7 +239,7 @@ test('what others chose stays text in a mail: no header, no recipient, no markup
       assert.match(head, /^To: ops@ca\.test$/m);
       assert.match(head, /^Content-Type: text\/plain/m);
     }),
-    { numRuns: 40, seed: 3 },
+    { numRuns: 40 },
   );
 });
 

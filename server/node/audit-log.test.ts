@@ -149,7 +149,7 @@ test('whatever stands in a field, a line is one line, and short enough for every
     fc.property(fc.dictionary(fc.string({ maxLength: 20 }), text, { maxKeys: 12 }), (fields) => {
       log.info('operator', 'did something', fields);
     }),
-    { seed: 5, numRuns: 50 },
+    { numRuns: 50 },
   );
   log.info('operator', 'did something', { a: '\0'.repeat(9_999), b: '\n'.repeat(9_999) });
   await audit.close();

@@ -295,7 +295,7 @@ test('whatever octets come, an answer or a reason follows', async () => {
       const reasons = ['malformedRequest', 'unauthorized', 'tryLater'];
       assert.ok(typeof answer === 'object' || reasons.includes(answer));
     }),
-    { numRuns: 200, seed: 7 },
+    { numRuns: 200 },
   );
 });
 

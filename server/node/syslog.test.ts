@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { skip } from '../../core/testing/skip.ts';
 import { createLog, type Log } from '../../io/log.ts';
 import { openCa } from '../ca/ca.ts';
 import { until } from '../testing/member.ts';
@@ -225,7 +226,7 @@ const hasLogger = (() => {
     return false;
   }
 })();
-if (!hasLogger) console.log('skipped: the syslog of the host (there is no logger of util-linux)');
+if (!hasLogger) skip(test, 'the local syslog', 'logger from util-linux is not installed');
 else {
   test('the syslog of the host gets lines through logger', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'akamu-syslog-'));

@@ -55,7 +55,7 @@ test('a search finds as many that were not renewed as the statistics count', asy
   };
   try {
     const some = fc.array(DRAWN, { minLength: 1, maxLength: 12 });
-    await fc.assert(fc.asyncProperty(some, isSame), { seed: 7, numRuns: 25 });
+    await fc.assert(fc.asyncProperty(some, isSame), { numRuns: 25 });
   } finally {
     rmSync(directory, { recursive: true });
   }

@@ -86,7 +86,7 @@ test('Traefik is told how long certificates last, if it would guess wrong', () =
 test('whatever a path or a URL has in it is one word for the shell', () => {
   const text = fc.string({ unit: 'binary', minLength: 1 }).filter((each) => !each.includes('\0'));
   // One shell for all: to start one takes longer than to read a thousand words.
-  const words = fc.sample(text, { numRuns: 1000, seed: 1 });
+  const words = fc.sample(text, { numRuns: 1000 });
   assert.equal(wordsOf(words.map(shellWord).join(' ')), words);
 });
 
@@ -98,7 +98,6 @@ test('broken over lines a command stays the same, within 76 columns where its pa
       assert.ok(lines.every((line) => line.length <= 76));
       assert.equal(lines.join('\n').replaceAll('\\\n', '').split(/ +/), parts);
     }),
-    { seed: 1 },
   );
 });
 

@@ -24,7 +24,6 @@ test('whatever text is put into a template stays text, between tags and in attri
         );
       }
     }),
-    { seed: 1 },
   );
 });
 

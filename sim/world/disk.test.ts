@@ -71,7 +71,7 @@ test('indexed selections and ranges find what a scan of the whole table finds', 
 
 test('a backup does not see what is written after it was taken', () => {
   const disk = new Disk();
-  const [one, two] = fc.sample(record, { numRuns: 2, seed: 1 });
+  const [one, two] = fc.sample(record, { numRuns: 2 });
   disk.apply({ ...NONE, records: [one!], facts: new Map([['a', '1']]) });
   const image = disk.image();
   disk.apply({ ...NONE, records: [{ ...two!, id: 'z' }], facts: new Map([['a', null]]) });

@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { type Connection, createConnection } from 'mariadb';
 import pg from 'pg';
 import { type Callback, suite, type Test } from 'uvu';
+import { skip } from '../../../core/testing/skip.ts';
 import { type DatabaseServer, readDatabaseUrl } from '../../config/setting/database-url.ts';
 import { openMariadb } from '../sql/mariadb.ts';
 import { openPostgres } from '../sql/postgres.ts';
@@ -65,8 +66,7 @@ export function suiteOn(
 ): Test {
   const tests: Test = suite(`${server.kind}: ${what}`);
   if (server.url === undefined) {
-    console.log(`skipped: ${server.kind}: ${what} (${server.variable} is not set)`);
-    tests.skip(`${server.kind}: ${what}`);
+    skip(tests, `${server.kind}: ${what}`, `${server.variable} is not set`);
   } else define((title, run) => void tests(`${server.kind}: ${title}`, run));
   return tests;
 }

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { suite, type Test } from 'uvu';
+import { skip } from '../../../core/testing/skip.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: the protocol has thousands of shapes.
 type Message = { [member: string]: any };
@@ -28,10 +29,7 @@ export function suiteInChromium(
   const tests: Test = suite(`${what} in Chromium`);
   const program = findChromium();
   if (program === undefined) {
-    console.log(
-      `skipped: ${what} in Chromium (none is installed, and AKAMU_TEST_CHROMIUM names none)`,
-    );
-    tests.skip(what);
+    skip(tests, `${what} in Chromium`, 'install it or set AKAMU_TEST_CHROMIUM');
   } else define(tests, () => Chromium.start(program));
   return tests;
 }

@@ -1,0 +1,57 @@
+// The command line of the test runner.
+// Invariant: the default seed is fixed, so two runs try the same inputs.
+
+import { parseArgs } from 'node:util';
+import { integerOption, readCommandLine } from '../rig/command-line.ts';
+import { SELECTIONS, type Selection } from './files.ts';
+
+/** What every property test is run with. */
+export interface PropertyOptions {
+  readonly seed: number;
+  /** Undefined: each property keeps its own number of runs. */
+  readonly runs: number | undefined;
+}
+
+export interface Options extends PropertyOptions {
+  readonly selection: Selection;
+  /** A file runs if any of these matches its path, or if there are none. */
+  readonly patterns: readonly RegExp[];
+  /** Whether to store the measured times for scheduling later runs. */
+  readonly isRecording: boolean;
+}
+
+const USAGE = `Usage: npm test -- [PATTERN...] [OPTIONS]           all but the slow tests
+       npm run test:all -- [PATTERN...] [OPTIONS]   all tests
+       npm run test:laws -- [OPTIONS]               the CRDT property tests
+
+  PATTERN    a regular expression; only test files whose path matches it run
+  --seed N   the seed of all property tests (default: 1)
+  --runs N   how many random cases to try for each CRDT law
+  --record   update the times by which test files are scheduled`;
+
+/** Reads the arguments of this process, and exits if they are invalid. */
+export function readOptions(): Options {
+  return readCommandLine(USAGE, parseOptions);
+}
+
+function parseOptions(args: readonly string[]): Options {
+  const { values, positionals } = parseArgs({
+    args: [...args],
+    allowPositionals: true,
+    options: {
+      select: { type: 'string', default: 'quick' },
+      seed: { type: 'string', default: '1' },
+      runs: { type: 'string' },
+      record: { type: 'boolean', default: false },
+    },
+  });
+  const selection = SELECTIONS.find((name) => name === values.select);
+  if (selection === undefined) throw new Error(`--select is one of ${SELECTIONS.join(', ')}`);
+  return {
+    selection,
+    patterns: positionals.map((text) => new RegExp(text)),
+    seed: integerOption('seed', values.seed, 0, 0x7fff_ffff),
+    runs: values.runs === undefined ? undefined : integerOption('runs', values.runs, 1, 1e9),
+    isRecording: values.record,
+  };
+}

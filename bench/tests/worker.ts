@@ -1,0 +1,22 @@
+// Runs a batch of test files with uvu, one after another: `worker.js OPTIONS_JSON FILE...`.
+// Invariant: uvu's totals end the output of each file; batch.ts splits the output there.
+
+import { resolve } from 'node:path';
+import { configureGlobal } from 'fast-check';
+import { run } from 'uvu/run';
+import { compiledPath } from './files.ts';
+import type { PropertyOptions } from './options.ts';
+
+/** uvu's list of loaded files. It runs all of them each time, so it is emptied after each. */
+declare const UVU_QUEUE: unknown[];
+
+const [options = '', ...files] = process.argv.slice(2);
+const { seed, runs }: PropertyOptions = JSON.parse(options);
+configureGlobal({ seed, ...(runs !== undefined && { numRuns: runs }) });
+
+for (const file of files) {
+  await run([{ name: file, file: resolve(compiledPath(file)) }]);
+  UVU_QUEUE.length = 0;
+}
+// The totals say whether tests failed. Any other exit code means that this process crashed.
+process.exitCode = 0;
