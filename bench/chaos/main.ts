@@ -21,7 +21,7 @@ import { atExit } from '../rig/scope.ts';
 import { conclude } from '../rig/verdict.ts';
 import { TestCluster } from './cluster.ts';
 import { missingFor } from './databases.ts';
-import { Nemesis } from './nemesis.ts';
+import { eachOnce, Nemesis } from './nemesis.ts';
 import { readOptions } from './options.ts';
 import { unpackRelease, upgradeNode } from './upgrade.ts';
 
@@ -32,7 +32,7 @@ const START_LIMIT_MS = 60_000;
 /** How long clients go on after a fault before everything is examined. */
 const CALM_MS = 500;
 const MAX_SHOWN = 20;
-/** Beyond what was asked for. A test that stands still says what the nodes said last. */
+/** For one fault and its examination. A test that hangs prints the end of the nodes' logs. */
 const PATIENCE_MS = 240_000;
 
 const options = readOptions();
@@ -40,7 +40,8 @@ const { seed, flows, clients: clientCount, seconds } = options;
 const wanted = options.databases;
 const databases = wanted.map((kind) => (missingFor(kind) === undefined ? kind : 'sqlite'));
 const skipped = wanted.filter((kind) => missingFor(kind) !== undefined);
-say(`cluster test: --seed ${seed} --flows ${flows} --clients ${clientCount} --seconds ${seconds}`);
+const duration = options.isEachOnce ? '--each' : `--seconds ${seconds}`;
+say(`cluster test: --seed ${seed} --flows ${flows} --clients ${clientCount} ${duration}`);
 say(`chosen faults   ${options.faults.join(',')}`);
 say(`nodes           ${databases.join(', ')}`);
 for (const kind of skipped)
@@ -102,29 +103,29 @@ for (const [trouble, count] of Object.entries(gate.troubles)) {
 }
 await examineAll('no fault', true);
 if (options.from !== undefined) await upgradeAll();
-const patience = setTimeout(
-  () => {
-    say('the test stands still');
-    showLogs();
-    process.exit(1);
-  },
-  seconds * 1000 + PATIENCE_MS,
-);
+const patience = setTimeout(() => {
+  say('the test hangs');
+  showLogs();
+  process.exit(1);
+}, PATIENCE_MS);
 
 const backups = join(directory, 'backups');
 mkdirSync(backups);
 const nemesis = new Nemesis(cluster, gate, prng, databases, backups);
 const endMs = performance.now() + seconds * 1000;
-while (performance.now() < endMs) {
+const planned = options.isEachOnce ? [...eachOnce(options.faults)] : undefined;
+const isOver = (): boolean => (planned ? planned.length === 0 : performance.now() >= endMs);
+while (!isOver()) {
+  patience.refresh();
   let what: string;
   try {
-    what = await nemesis.strike(ledger, options.faults);
+    what = await nemesis.strike(ledger, planned?.splice(0, 1) ?? options.faults);
   } catch (error) {
     what = `a fault that could not be undone: ${(error as Error).message}`;
     ledger.violations.push(what);
   }
   await sleep(CALM_MS);
-  await examineAll(what, performance.now() >= endMs);
+  await examineAll(what, isOver());
 }
 
 await gate.close();

@@ -33,6 +33,11 @@ const FAULTS: readonly Fault[] = [
 
 export const FAULT_NAMES: readonly string[] = FAULTS.map(({ name }) => name);
 
+/** An order in which each fault strikes once. A backup is taken first, to be restored later. */
+export function eachOnce(names: readonly string[]): readonly string[] {
+  return [...names.filter((name) => name === 'old backup'), ...names];
+}
+
 const DOWN_MS = { low: 50, high: 4_000 } as const;
 const CUT_MS = { low: 500, high: 6_000 } as const;
 const CLOCK_OFF_MS = 10_000;

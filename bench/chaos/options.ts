@@ -13,6 +13,8 @@ export interface Options {
   /** For how long faults follow one another; 0: none. */
   readonly seconds: number;
   readonly faults: readonly string[];
+  /** Inject each fault once, however long that takes, instead of at random for `seconds`. */
+  readonly isEachOnce: boolean;
   readonly seed: number;
   readonly databases: readonly DatabaseKind[];
   /** The package of an earlier release, which the nodes are upgraded from. */
@@ -26,6 +28,7 @@ const USAGE = `Usage: npm run cluster -- [OPTIONS]
   --seconds 120    how long faults follow one another; 0: none
   --faults kill,restart
                    only these; all if it is left out
+  --each           each fault once, instead of at random for --seconds
   --seed N         the same faults again
   --databases sqlite,postgres,mariadb
                    of the nodes, in turn
@@ -45,6 +48,7 @@ function optionsIn(args: readonly string[]): Options {
       clients: { type: 'string', default: '10' },
       seconds: { type: 'string', default: '120' },
       faults: { type: 'string', default: FAULT_NAMES.join(',') },
+      each: { type: 'boolean', default: false },
       seed: { type: 'string', default: String(Date.now() % 1_000_000) },
       databases: { type: 'string', default: DATABASE_KINDS.join(',') },
       from: { type: 'string' },
@@ -55,6 +59,7 @@ function optionsIn(args: readonly string[]): Options {
     clients: integerOption('clients', values.clients, 1, 64),
     seconds: integerOption('seconds', values.seconds, 0, 86_400),
     faults: listOf('faults', values.faults, FAULT_NAMES),
+    isEachOnce: values.each,
     seed: integerOption('seed', values.seed, 0, 0xffff_ffff),
     databases: listOf('databases', values.databases, DATABASE_KINDS),
     from: values.from,

@@ -2,11 +2,11 @@
 // its clients answer challenges on, and the DNS all scenarios share.
 // Invariant: two scenarios share nothing but DNS, where each has a domain of its own.
 
-import { randomInt } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
 import { type ClusterOptions, TestCluster } from '../chaos/cluster.ts';
+import { Prng } from '../crash/prng.ts';
 import { type AkamuOptions, AkamuProcess } from '../rig/akamu-process.ts';
 import { freeStablePorts } from '../rig/ports.ts';
 import type { DnsDesk } from './dns-desk.ts';
@@ -91,11 +91,12 @@ export class Stage {
   async cluster(
     options: Pick<ClusterOptions, 'databases' | 'each' | 'isRecorded'>,
   ): Promise<TestCluster> {
+    const picks = new Prng(1);
     const cluster = await TestCluster.start({
       ...options,
       directory: this.path(`cluster-${this.#servers.length + 1}`),
       ...this.#surroundings(),
-      pick: (below) => randomInt(below),
+      pick: (below) => picks.between(0, below - 1),
     });
     this.#servers.push(...cluster.nodes);
     this.#closers.push(() => cluster.close());
