@@ -72,6 +72,22 @@ test('a changed golden trace fails until it is rewritten', () => {
   assert.is(runIn({ 'bugs/x.toml': after.after('bugs/x.toml') }, []).status, 0);
 });
 
+test('the seeds of past bugs are replayed with their options, and bad lines are named', () => {
+  const small = '--nodes 2 --clients 2 --safety-secs 10';
+  const lines = [
+    '# a comment',
+    `--seed 1 ${small} # passes`,
+    '',
+    `--seed 1 ${small} --liveness-secs 1 # has too little time to settle`,
+    '--seeds 5',
+    '--seed 1 --nodez 2',
+  ];
+  const { status, out } = runIn({ 'bugs/seeds.txt': lines.join('\r\n') }, []);
+  assert.is.not(status, 0);
+  assert.match(out, /^ok .*--seed 1 .*\nFAIL .*--liveness-secs 1 /);
+  assert.match(out, /seeds\.txt:5: expected --seed NUMBER.*\n.*seeds\.txt:6: .* --nodez\n1 of 4 /);
+});
+
 test('flags that do not exist and names that nothing has are refused', () => {
   assert.is(runIn({ 'x.toml': SCENARIO }, ['--rewrit']).status, 1);
   assert.is(runIn({ 'x.toml': SCENARIO }, ['elephant']).status, 1);

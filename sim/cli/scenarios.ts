@@ -1,18 +1,27 @@
-// `npm run scenarios`: replays every scenario file, one line each, and says which are not as they
-// were. `--rewrite` renews golden traces; further arguments pick files by a part of their path or of
-// the name that is shown, in which dashes are blanks.
-// Invariant: the exit code is 0 only when every file that was asked for is as expected.
+// `npm run scenarios`: replays every scenario file and every seed that once found a bug, and prints
+// one line for each. `--rewrite` updates golden traces. Other arguments select by part of a path or
+// of the printed name, in which dashes are spaces.
+// Invariant: the exit code is 0 only when everything selected ends as expected.
 
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { ACTORS, CHECKERS } from '../cast.ts';
 import { EXIT_CODES } from '../check/verdict.ts';
 import { type Judged, judge } from '../scenario/run.ts';
 import { readScenario, ScenarioError, writeGolden } from '../scenario/scenario.ts';
+import { readArguments } from './arguments.ts';
 import { printLine } from './output.ts';
+import { trySeed } from './seed.ts';
 
 const FOLDER = 'scenarios';
+const SEEDS_FILE = 'scenarios/bugs/seeds.txt';
 const USAGE_CODE = 1;
+
+interface Case {
+  readonly path: string;
+  readonly name: string;
+  readonly replay: () => Told;
+}
 
 interface Told {
   readonly mark: 'ok' | 'FAIL' | 'new' | 'bad';
@@ -28,16 +37,16 @@ function main(argv: readonly string[]): number {
     process.stderr.write(`there is no flag ${unknown}; there is --rewrite\n`);
     return USAGE_CODE;
   }
-  const files = filesUnder(FOLDER).filter((file) => {
-    return wanted.length === 0 || wanted.some((part) => spaced(file).includes(spaced(part)));
+  const cases = [...scenarioCases(isRewriting), ...seedCases()].filter(({ path }) => {
+    return wanted.length === 0 || wanted.some((part) => spaced(path).includes(spaced(part)));
   });
-  if (files.length === 0) {
+  if (cases.length === 0) {
     process.stderr.write(`no scenario has ${wanted.join(' or ')} in its path\n`);
     return USAGE_CODE;
   }
-  const codes = files.map((file) => {
-    const { mark, text, code } = replay(file, isRewriting);
-    printLine(`${mark.padEnd(5)}${nameOf(file).padEnd(76)} ${text}`);
+  const codes = cases.map(({ name, replay }) => {
+    const { mark, text, code } = replay();
+    printLine(`${mark.padEnd(5)}${name.padEnd(76)} ${text}`);
     return code;
   });
   const good = codes.filter((code) => code === 0).length;
@@ -45,7 +54,40 @@ function main(argv: readonly string[]): number {
   return codes.find((code) => code !== 0) ?? 0;
 }
 
-function replay(file: string, isRewriting: boolean): Told {
+function scenarioCases(isRewriting: boolean): readonly Case[] {
+  return filesUnder(FOLDER).map((path) => {
+    return { path, name: nameOf(path), replay: () => replayScenario(path, isRewriting) };
+  });
+}
+
+/** Each line has the simulator's arguments for one run, and after `#` what the bug was. */
+function seedCases(): readonly Case[] {
+  if (!existsSync(SEEDS_FILE)) return [];
+  const lines = readFileSync(SEEDS_FILE, 'utf8').split('\n');
+  return lines.flatMap((line, index) => {
+    const args = line.split('#')[0]!.match(/\S+/g);
+    if (args === null) return [];
+    const name = `bugs/seeds ${args.join(' ')}`;
+    const replay = (): Told => replaySeed(args, `${SEEDS_FILE}:${index + 1}`);
+    return [{ path: `${SEEDS_FILE} ${name}`, name, replay }];
+  });
+}
+
+function replaySeed(args: readonly string[], where: string): Told {
+  const bad = (why: string): Told => ({ mark: 'bad', text: `${where}: ${why}`, code: USAGE_CODE });
+  const parsed = readArguments(args);
+  if (typeof parsed === 'string') return bad(parsed);
+  const { values, flags, overrides } = parsed;
+  if (Object.keys(values).join() !== 'seed' || flags.size > 0) {
+    return bad('expected --seed NUMBER, and otherwise only options such as --nodes');
+  }
+  const startMs = performance.now();
+  const { code, events, why } = trySeed({ seed: Number(values.seed), overrides, isChecked: false });
+  if (code !== 0) return { mark: 'FAIL', text: why, code };
+  return { mark: 'ok', text: figuresText(events, performance.now() - startMs), code };
+}
+
+function replayScenario(file: string, isRewriting: boolean): Told {
   const text = readFileSync(file, 'utf8');
   const startMs = performance.now();
   try {
@@ -67,10 +109,14 @@ function replay(file: string, isRewriting: boolean): Told {
 }
 
 function told({ complaint, result }: Judged, isNew: boolean, hostMs: number): Told {
-  const figures = `${String(result.events).padStart(7)} events ${Math.round(hostMs)} ms`;
+  const figures = figuresText(result.events, hostMs);
   if (complaint === undefined) return { mark: isNew ? 'new' : 'ok', text: figures, code: 0 };
   const code = EXIT_CODES[result.verdict] || EXIT_CODES.safety;
   return { mark: 'FAIL', text: complaint, code };
+}
+
+function figuresText(events: number, hostMs: number): string {
+  return `${String(events).padStart(7)} events ${Math.round(hostMs)} ms`;
 }
 
 /** `situations/a node crashes.toml` without folder and ending, dashes as spaces. */
