@@ -2,6 +2,8 @@
 # Sourced; expects $root, $work and $clone.
 
 stage_limit_secs=${CI_STAGE_SECS:-1200}
+# A stage exits with this code, after a line that says why, if its input is not in the repository.
+export unavailable_code=77
 passed=0 failed=0 skipped=0
 succeeded=' ' times='' broken=()
 # The stages that run, by process: their names, their lanes, and when they began.
@@ -21,17 +23,17 @@ perform_all() {
 
 # Starts what may run now, or skips it, and keeps the others in `waiting`.
 start_those_due() {
-  local stage name needs how command lane later=()
+  local stage name needs how node command lane later=()
   # Lanes in which something runs or has to be first, and the stages that are not over.
   local taken=" ${lanes[*]} " open=" ${names[*]} "
   for stage in "${waiting[@]}"; do
-    read -r name needs how command <<<"$stage"
+    read -r name needs how node command <<<"$stage"
     lane=${how%+v8}
     if [[ $taken == *" alone "* || $taken == *" $lane "* || $lane == alone && $open == *[^\ ]* ]] ||
       is_any_in "$needs" "$open"; then
       later+=("$stage")
     elif is_all_in "$needs" "$succeeded"; then
-      start "$name" "$how" "$command"
+      start "$name" "$how" "$node" "$command"
     else
       skipped=$((skipped + 1))
       note "$name" "skipped: $needs did not succeed"
@@ -54,51 +56,64 @@ is_all_in() {
   for name in ${1//,/ }; do [[ $name == - || $2 == *" $name "* ]] || return; done
 }
 
-# The stage runs in a process group of its own, so that nothing it started survives it.
+# The stage runs in its own process group, so that nothing it starts outlives it.
 start() {
-  local name=$1 how=$2 command=$3 where=$root priority=0
+  local name=$1 how=$2 node=$3 command=$4 where=$root priority=0
   echo "== $name: $command"
   [[ -d $clone/.ci ]] && where=$clone
-  [[ $how == spare* ]] && priority=4
+  [[ $how == spare* ]] && priority=10
   : >"$work/$name.log"
   (
+    if [[ $node != host ]]; then
+      where=$clone-$node
+      export PATH=$work/nodes/$node:$PATH NODE_COMPILE_CACHE=$work/compile-cache
+    fi
     cd "$where" || exit
     [[ $how == *+v8 ]] && export NODE_V8_COVERAGE=$work/v8
-    exec nice -n "$priority" timeout --kill-after=10 "$stage_limit_secs" bash -c "$command"
+    exec nice -n "$priority" timeout --kill-after=10 "$stage_limit_secs" \
+      bash -c 'trap "times >\"$work/$0.times\"" EXIT; eval "$1"' "$name" "$command"
   ) </dev/null >"$work/$name.log" 2>&1 &
   names[$!]=$name lanes[$!]=${how%+v8} began[$!]=$SECONDS
   [[ $how == alone* ]] || return 0
-  # Alone, it can be followed; two would be mixed up.
+  # Only a stage that runs alone can show its output live.
   tail -n +1 -f -s 0.2 --pid="$!" "$work/$name.log" &
   reader=$!
 }
 
 # Waits for the stage that ends first.
 finish_next() {
-  local process code name took is_good=yes
+  local process code name took
   wait -n -p process "${!names[@]}"
   code=$?
   kill -KILL -- "-$process" 2>/dev/null
-  name=${names[$process]} took=$((SECONDS - began[$process]))
+  name=${names[$process]}
+  took="$((SECONDS - began[$process])) s ($(cpu_secs "$name") s of CPU)"
   unset "names[$process]" "lanes[$process]" "began[$process]"
   ((code == 124)) && echo "-- stopped after $stage_limit_secs s" >>"$work/$name.log"
   if [[ -n $reader ]]; then
     wait "$reader"
     reader=
   else
-    echo "== $name said:"
+    echo "== output of $name:"
     cat "$work/$name.log"
   fi
-  count_tests "$work/$name.log" && ((code == 0)) || is_good=no
-  if [[ $is_good == yes ]]; then
+  if ((code == unavailable_code)); then
+    skipped=$((skipped + 1))
+    note "$name" "skipped: $(tail -n 1 "$work/$name.log")"
+  elif count_tests "$work/$name.log" && ((code == 0)); then
     passed=$((passed + 1))
     succeeded+="$name "
-    note "$name" "passed in $took s"
+    note "$name" "passed in $took"
   else
     failed=$((failed + 1))
     broken+=("$name")
-    note "$name" "FAILED after $took s"
+    note "$name" "FAILED after $took"
   fi
+}
+
+# The second line of `times` has the user and system time of a shell's children: `1m2.5s 0m0.3s`.
+cpu_secs() {
+  awk -F '[ms ]+' 'NR == 2 { printf "%.0f", 60 * ($1 + $3) + $2 + $4 }' "$work/$1.times" 2>/dev/null
 }
 
 stop_all() {
@@ -107,29 +122,14 @@ stop_all() {
   wait 2>/dev/null
 }
 
-# Adds up what the stage says of its tests: uvu's totals, or a last line like our own. A test that
-# failed or was skipped makes the stage fail, whatever its exit code.
+# Adds the stage's last line of counts, if it has one, to the totals. A failed or skipped test fails
+# the stage, whatever its exit code.
 count_tests() {
-  local log=$1 total good bad missed
-  total=$(sum 's/^ *Total: *([0-9]+).*/\1/p' "$log")
-  if ((total > 0)); then
-    good=$(sum 's/^ *Passed: *([0-9]+).*/\1/p' "$log")
-    missed=$(sum 's/^ *Skipped: *([0-9]+).*/\1/p' "$log")
-    bad=$((total - good))
-  else
-    good=$(sum 's/^([0-9]+) passed, [0-9]+ failed, [0-9]+ skipped$/\1/p' "$log")
-    bad=$(sum 's/^[0-9]+ passed, ([0-9]+) failed, [0-9]+ skipped$/\1/p' "$log")
-    missed=$(sum 's/^[0-9]+ passed, [0-9]+ failed, ([0-9]+) skipped$/\1/p' "$log")
-  fi
+  local good bad missed
+  read -r good bad missed < <(plain "$1" |
+    sed -nE 's/^([0-9]+) passed, ([0-9]+) failed, ([0-9]+) skipped$/\1 \2 \3/p' | tail -n 1)
   passed=$((passed + good)) failed=$((failed + bad)) skipped=$((skipped + missed))
   ((bad == 0 && missed == 0))
-}
-
-# The last number an expression finds in a log, without colours; 0 when there is none.
-sum() {
-  local number
-  number=$(plain "$2" | sed -nE "$1" | tail -n 1)
-  echo "${number:-0}"
 }
 
 plain() {
@@ -138,20 +138,21 @@ plain() {
 
 note() {
   local line
-  printf -v line -- '-- %-9s %s' "$1" "$2"
+  printf -v line -- '-- %-10s %s' "$1" "$2"
   echo "$line"
   times+=$line$'\n'
 }
 
-# What failed and why, then the times, then the verdict. The exit code says the same.
+# Prints why stages failed, the times and the totals. Succeeds if no stage failed.
 conclude() {
   local name
   for name in "${broken[@]}"; do
     printf '\n== why %s failed\n' "$name"
-    plain "$work/$name.log" | grep -m 8 -A 20 -E ' FAIL |^✘|^FAILED|VIOLATION|error TS|^npm error|^npm run sim -- --seed ' ||
+    plain "$work/$name.log" | grep -m 8 -A 20 -E ' FAIL |^✘|^FAILED|VIOLATION|error TS|^npm error|^FAIL |^Skipped:|^npm run sim -- --seed ' ||
       tail -n 30 "$work/$name.log"
   done
   printf '\n%s' "$times"
+  printf 'total time: %d:%02d\n' $((SECONDS / 60)) $((SECONDS % 60))
   echo "$passed passed, $failed failed, $skipped skipped"
-  ((failed == 0 && skipped == 0))
+  ((failed == 0))
 }
