@@ -1,12 +1,12 @@
-// The house rules, enforced: what may stand in which folder, how files look, which direction
-// imports go. Each rule names what it found and where.
+// Rules for the code: purity of core/ and sim/, the direction of imports, file names and headers.
+// Each failure names the file that breaks the rule.
 
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { filesUnder, ROOT, SHIPPED, SOURCES } from './testing/sources.ts';
 
-const ROOT = resolve(dirname(new URL(import.meta.url).pathname), '../../..');
 /** `sim/cli` is the shell of the simulator: files and arguments, nothing that decides. */
 const FOLDERS = ['core', 'io', 'sim/cli', 'sim', 'server', 'bench'] as const;
 type Folder = (typeof FOLDERS)[number];
@@ -41,27 +41,6 @@ const PURE: readonly Folder[] = ['core', 'sim'];
 const BANNED =
   /\b(Date\.now|new Date|Math\.random|Math\.(?:sin|cos|tan|exp|log|pow)\b|async|await|Promise|setTimeout|setInterval|setImmediate|queueMicrotask|performance|process\.|localeCompare|toLocale\w+|Intl|WeakRef|structuredClone)\b|from 'node:/;
 
-interface Source {
-  readonly path: string;
-  readonly folder: Folder;
-  readonly text: string;
-  readonly isTest: boolean;
-}
-
-const SOURCES: readonly Source[] = ['core', 'io', 'sim', 'server', 'bench'].flatMap((top) => {
-  return filesUnder(join(ROOT, top), '.ts').map((file) => {
-    const path = relative(ROOT, file);
-    const folder = folderOf(path);
-    const isTest = /\.(?:test|contract)\.ts$|\/testing\//.test(path);
-    return { path, folder, text: readFileSync(file, 'utf8'), isTest };
-  });
-});
-const PAGES: readonly string[] = [
-  'README.md',
-  'scenarios/README.md',
-  ...readdirSync(join(ROOT, 'docs')).map((name) => `docs/${name}`),
-];
-const SHIPPED = SOURCES.filter(({ isTest }) => !isTest);
 const TESTS = SOURCES.filter(({ path }) => path.endsWith('.test.ts'));
 
 test('the rules look at a real tree', () => {
@@ -70,16 +49,19 @@ test('the rules look at a real tree', () => {
 });
 
 test('core and sim never see clocks, chance, promises or the host', () => {
-  const found = SHIPPED.filter(({ folder }) => PURE.includes(folder)).flatMap(({ path, text }) => {
-    return codeLines(text).flatMap(([line, number]) => {
-      return BANNED.test(line) ? [`${path}:${number}: ${line.trim()}`] : [];
-    });
-  });
+  const found = SHIPPED.filter(({ path }) => PURE.includes(folderOf(path))).flatMap(
+    ({ path, text }) => {
+      return codeLines(text).flatMap(([line, number]) => {
+        return BANNED.test(line) ? [`${path}:${number}: ${line.trim()}`] : [];
+      });
+    },
+  );
   assert.equal(found, []);
 });
 
 test('imports go down the layers only', () => {
-  const found = SHIPPED.flatMap(({ path, folder, text }) => {
+  const found = SHIPPED.flatMap(({ path, text }) => {
+    const folder = folderOf(path);
     return importsOf(text).flatMap((specifier) => {
       if (!specifier.startsWith('.')) return [];
       const target = relative(ROOT, resolve(ROOT, dirname(path), specifier)).split(
@@ -122,12 +104,14 @@ test('the server starts without the simulator', () => {
 });
 
 test('shipped code does not import tests or their tools', () => {
-  const found = SHIPPED.filter(({ folder }) => folder !== 'bench').flatMap(({ path, text }) => {
-    const bad = importsOf(text).filter((name) =>
-      /\.test\.ts|\.contract\.ts|\/testing\//.test(name),
-    );
-    return bad.map((name) => `${path} imports ${name}`);
-  });
+  const found = SHIPPED.filter(({ path }) => folderOf(path) !== 'bench').flatMap(
+    ({ path, text }) => {
+      const bad = importsOf(text).filter((name) =>
+        /\.test\.ts|\.contract\.ts|\/testing\//.test(name),
+      );
+      return bad.map((name) => `${path} imports ${name}`);
+    },
+  );
   assert.equal(found, []);
 });
 
@@ -191,105 +175,10 @@ test('every limit of the core is used', () => {
 });
 
 test('every scenario says why it exists', () => {
-  const scenarios = existsSync(join(ROOT, 'scenarios'))
-    ? filesUnder(join(ROOT, 'scenarios'), '.toml')
-    : [];
+  const scenarios = filesUnder(join(ROOT, 'scenarios'), '.toml');
   const silent = scenarios.filter((file) => !/^why = "/m.test(readFileSync(file, 'utf8')));
   assert.equal(silent, []);
 });
-
-test('links between pages lead somewhere, and the README names every page', () => {
-  const dead = PAGES.flatMap((page) => {
-    return linksOf(page).flatMap((link) => (isThere(page, link) ? [] : [`${page}: ${link}`]));
-  });
-  assert.equal(dead, []);
-  const named = new Set(linksOf('README.md'));
-  const unnamed = PAGES.filter((page) => page.startsWith('docs/') && !named.has(page));
-  assert.equal(unnamed, []);
-});
-
-test('the README stays a first screen: 120 lines at most', () => {
-  const lines = readFileSync(join(ROOT, 'README.md'), 'utf8').trimEnd().split('\n');
-  assert.ok(lines.length <= 120, `${lines.length} lines`);
-});
-
-test('the page of metrics has each metric, and no other', () => {
-  const table = readFileSync(join(ROOT, 'io/metrics.ts'), 'utf8');
-  const metrics = [...table.matchAll(/^ {2}(\w+): \{$/gm)].map((match) => match[1]!);
-  assert.ok(metrics.length > 20, 'the table was found');
-  const page = readFileSync(join(ROOT, 'docs/metrics.md'), 'utf8');
-  const told = [...page.matchAll(/`((?:akamu|process)_\w+)/g)].map((match) => match[1]!);
-  assert.equal([...new Set(told)].sort(), metrics.sort());
-});
-
-test('lines of the log that the page of trouble explains are said by the code', () => {
-  const page = readFileSync(join(ROOT, 'docs/troubleshooting.md'), 'utf8');
-  const own = page.slice(page.indexOf('## `/readyz`'));
-  const lines = [...own.matchAll(/^\| `([^`]+)` \|/gm)].map((match) => match[1]!);
-  assert.ok(lines.length > 10, 'the tables were found');
-  const code = SHIPPED.map(({ text }) => text).join('\n');
-  assert.equal(
-    lines.filter((line) => !code.includes(line)),
-    [],
-  );
-});
-
-test('files that the pages for contributors name are there', () => {
-  const lost = ['docs/architecture.md', 'docs/hacking.md'].flatMap((page) => {
-    const named = readFileSync(join(ROOT, page), 'utf8').matchAll(/`([\w./-]+\.ts)[`,]/g);
-    const found = [...named].map((match) => match[1]!);
-    return found.filter((file) => !isSource(file)).map((file) => `${page}: ${file}`);
-  });
-  assert.equal(lost, []);
-});
-
-test('the npm scripts that pages name are there', () => {
-  const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
-  const lost = PAGES.flatMap((page) => {
-    const named = readFileSync(join(ROOT, page), 'utf8').matchAll(/npm run (?:--\S+ )*([\w:-]+)/g);
-    return [...named].filter(([, name]) => !Object.hasOwn(scripts, name!)).map(([it]) => it);
-  });
-  assert.equal(lost, []);
-});
-
-test('every dependency has its reason on the page for contributors', () => {
-  const { dependencies, optionalDependencies, devDependencies } = JSON.parse(
-    readFileSync(join(ROOT, 'package.json'), 'utf8'),
-  );
-  const page = readFileSync(join(ROOT, 'docs/hacking.md'), 'utf8');
-  const reasons = page.slice(page.indexOf('## Dependencies'));
-  const names = Object.keys({ ...dependencies, ...optionalDependencies, ...devDependencies });
-  assert.ok(names.length > 5, 'there are some');
-  assert.equal(
-    names.filter((name) => !new RegExp(`^\\| [^|]*${name}\\b`, 'm').test(reasons)),
-    [],
-  );
-});
-
-/** Whether a source file has this name, with or without the folders above it. */
-function isSource(name: string): boolean {
-  const isHere = SOURCES.some(({ path }) => path === name || path.endsWith(`/${name}`));
-  return isHere || existsSync(join(ROOT, name));
-}
-
-/** Where a page's links lead, those to other sites left out. */
-function linksOf(page: string): string[] {
-  const text = readFileSync(join(ROOT, page), 'utf8').replace(/^```[\s\S]*?^```/gm, '');
-  const links = [...text.matchAll(/\]\(([^)\s]+)\)/g)].map((match) => match[1]!);
-  return links.filter((link) => !/^[a-z]+:/.test(link));
-}
-
-/** Whether the file is there and, where a section is named, a heading with that anchor. */
-function isThere(page: string, link: string): boolean {
-  const [path = '', section] = link.split('#');
-  const file = path === '' ? join(ROOT, page) : resolve(ROOT, dirname(page), path);
-  if (!existsSync(file)) return false;
-  if (section === undefined) return true;
-  return [...readFileSync(file, 'utf8').matchAll(/^#+ (.+)$/gm)].some((heading) => {
-    const plain = heading[1]!.toLowerCase().replace(/[^\p{L}\p{N}\s_-]/gu, '');
-    return plain.replaceAll(' ', '-') === section;
-  });
-}
 
 function folderOf(path: string): Folder {
   const folder = FOLDERS.find((name) => path.startsWith(`${name}/`));
@@ -305,14 +194,6 @@ function levelOf(path: string): number {
   const level = own === -1 ? rooms.indexOf(rest[0]!) : own;
   assert.ok(level !== -1, `${path} is in no room`);
   return level;
-}
-
-function filesUnder(folder: string, ending: string): string[] {
-  if (!existsSync(folder)) return [];
-  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith(ending))
-    .sort()
-    .map((name) => join(folder, name));
 }
 
 /** Lines of code with their numbers, without comments and the contents of strings. */

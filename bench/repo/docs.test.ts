@@ -1,0 +1,108 @@
+// Checks the docs against the code: links, metrics, log lines, file names, scripts, dependencies.
+
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { ROOT, SHIPPED, SOURCES } from './testing/sources.ts';
+
+const PAGES: readonly string[] = [
+  'README.md',
+  'scenarios/README.md',
+  ...readdirSync(join(ROOT, 'docs')).map((name) => `docs/${name}`),
+];
+
+test('links between pages lead somewhere, and the README names every page', () => {
+  const dead = PAGES.flatMap((page) => {
+    return linksOf(page).flatMap((link) => (isThere(page, link) ? [] : [`${page}: ${link}`]));
+  });
+  assert.equal(dead, []);
+  const named = new Set(linksOf('README.md'));
+  const unnamed = PAGES.filter((page) => page.startsWith('docs/') && !named.has(page));
+  assert.equal(unnamed, []);
+});
+
+test('the README stays a first screen: 120 lines at most', () => {
+  const lines = readFileSync(join(ROOT, 'README.md'), 'utf8').trimEnd().split('\n');
+  assert.ok(lines.length <= 120, `${lines.length} lines`);
+});
+
+test('the page of metrics has each metric, and no other', () => {
+  const table = readFileSync(join(ROOT, 'io/metrics.ts'), 'utf8');
+  const metrics = [...table.matchAll(/^ {2}(\w+): \{$/gm)].map((match) => match[1]!);
+  assert.ok(metrics.length > 20, 'the table was found');
+  const page = readFileSync(join(ROOT, 'docs/metrics.md'), 'utf8');
+  const told = [...page.matchAll(/`((?:akamu|process)_\w+)/g)].map((match) => match[1]!);
+  assert.equal([...new Set(told)].sort(), metrics.sort());
+});
+
+test('lines of the log that the page of trouble explains are said by the code', () => {
+  const page = readFileSync(join(ROOT, 'docs/troubleshooting.md'), 'utf8');
+  const own = page.slice(page.indexOf('## `/readyz`'));
+  const lines = [...own.matchAll(/^\| `([^`]+)` \|/gm)].map((match) => match[1]!);
+  assert.ok(lines.length > 10, 'the tables were found');
+  const code = SHIPPED.map(({ text }) => text).join('\n');
+  assert.equal(
+    lines.filter((line) => !code.includes(line)),
+    [],
+  );
+});
+
+test('files that the pages for contributors name are there', () => {
+  const lost = ['docs/architecture.md', 'docs/hacking.md'].flatMap((page) => {
+    const named = readFileSync(join(ROOT, page), 'utf8').matchAll(/`([\w./-]+\.ts)[`,]/g);
+    const found = [...named].map((match) => match[1]!);
+    return found.filter((file) => !isSource(file)).map((file) => `${page}: ${file}`);
+  });
+  assert.equal(lost, []);
+});
+
+test('the npm scripts that pages name are there', () => {
+  const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
+  const lost = PAGES.flatMap((page) => {
+    const named = readFileSync(join(ROOT, page), 'utf8').matchAll(/npm run (?:--\S+ )*([\w:-]+)/g);
+    return [...named].filter(([, name]) => !Object.hasOwn(scripts, name!)).map(([it]) => it);
+  });
+  assert.equal(lost, []);
+});
+
+test('every dependency has its reason on the page for contributors', () => {
+  const { dependencies, optionalDependencies, devDependencies } = JSON.parse(
+    readFileSync(join(ROOT, 'package.json'), 'utf8'),
+  );
+  const page = readFileSync(join(ROOT, 'docs/hacking.md'), 'utf8');
+  const reasons = page.slice(page.indexOf('## Dependencies'));
+  const names = Object.keys({ ...dependencies, ...optionalDependencies, ...devDependencies });
+  assert.ok(names.length > 5, 'there are some');
+  assert.equal(
+    names.filter((name) => !new RegExp(`^\\| [^|]*${name}\\b`, 'm').test(reasons)),
+    [],
+  );
+});
+
+/** Whether a source file has this name, with or without the folders above it. */
+function isSource(name: string): boolean {
+  const isHere = SOURCES.some(({ path }) => path === name || path.endsWith(`/${name}`));
+  return isHere || existsSync(join(ROOT, name));
+}
+
+/** Where a page's links lead, those to other sites left out. */
+function linksOf(page: string): string[] {
+  const text = readFileSync(join(ROOT, page), 'utf8').replace(/^```[\s\S]*?^```/gm, '');
+  const links = [...text.matchAll(/\]\(([^)\s]+)\)/g)].map((match) => match[1]!);
+  return links.filter((link) => !/^[a-z]+:/.test(link));
+}
+
+/** Whether the file is there and, where a section is named, a heading with that anchor. */
+function isThere(page: string, link: string): boolean {
+  const [path = '', section] = link.split('#');
+  const file = path === '' ? join(ROOT, page) : resolve(ROOT, dirname(page), path);
+  if (!existsSync(file)) return false;
+  if (section === undefined) return true;
+  return [...readFileSync(file, 'utf8').matchAll(/^#+ (.+)$/gm)].some((heading) => {
+    const plain = heading[1]!.toLowerCase().replace(/[^\p{L}\p{N}\s_-]/gu, '');
+    return plain.replaceAll(' ', '-') === section;
+  });
+}
+
+test.run();
