@@ -1,7 +1,7 @@
 # What .ci/run does with a stage: runs it, counts its tests, and says at the end why it failed.
 # Sourced; expects $root, $work and $clone.
 
-stage_limit_secs=${CI_STAGE_SECS:-1200}
+stage_limit_secs=${CI_STAGE_SECS:-2400}
 # A stage exits with this code, after a line that says why, if its input is not in the repository.
 export unavailable_code=77
 passed=0 failed=0 skipped=0

@@ -10,32 +10,49 @@ export const SELECTIONS = ['quick', 'all', 'laws'] as const;
 export type Selection = (typeof SELECTIONS)[number];
 
 const IS_SELECTED: { readonly [S in Selection]: (file: string) => boolean } = {
-  quick: (file) => !isSlow(file),
+  quick: (file) => !file.endsWith('.slow.test.ts'),
   all: () => true,
   laws: (file) =>
     /^core\/(?:record|replica)\//.test(file) && readFileSync(file, 'utf8').includes('fast-check'),
 };
 
-/** The test files below the working directory that match any pattern; all, if there is none. */
-export function findTests(patterns: readonly RegExp[]): readonly string[] {
-  const files = FOLDERS.filter((folder) => existsSync(folder)).flatMap((folder) => {
-    const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
-    return names.filter((name) => name.endsWith('.test.ts')).map((name) => join(folder, name));
+export interface Chosen {
+  readonly files: readonly string[];
+  /** Files that match the patterns but are not part of the selection. */
+  readonly leftOut: readonly string[];
+}
+
+/**
+ * The selection's test files below the working directory; with patterns, only those that match one.
+ * Throws for a pattern that selects nothing, so that a typo or a renamed file is noticed.
+ */
+export function chooseTests(selection: Selection, patterns: readonly RegExp[]): Chosen {
+  const matching = findTests().filter((file) => {
+    return patterns.length === 0 || patterns.some((pattern) => matches(pattern, file));
   });
-  if (patterns.length === 0) return files.sort();
-  const matches = (file: string): boolean =>
-    patterns.some((pattern) => pattern.test(file) || pattern.test(file.replace(/ts$/, 'js')));
-  return files.filter(matches).sort();
-}
-
-export function isSelected(selection: Selection, file: string): boolean {
-  return IS_SELECTED[selection](file);
-}
-
-export function isSlow(file: string): boolean {
-  return file.endsWith('.slow.test.ts');
+  const files = matching.filter(IS_SELECTED[selection]);
+  const leftOut = matching.filter((file) => !files.includes(file));
+  for (const pattern of patterns) {
+    if (files.some((file) => matches(pattern, file))) continue;
+    const isElsewhere = leftOut.some((file) => matches(pattern, file));
+    const hint = isElsewhere ? ' in this command; use npm run test:all' : '';
+    throw new Error(`no test file matches ${pattern}${hint}`);
+  }
+  return { files, leftOut };
 }
 
 export function compiledPath(file: string): string {
   return join('dist', file.replace(/ts$/, 'js'));
+}
+
+function findTests(): readonly string[] {
+  return FOLDERS.filter((folder) => existsSync(folder)).flatMap((folder) => {
+    const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort();
+    return names.filter((name) => name.endsWith('.test.ts')).map((name) => join(folder, name));
+  });
+}
+
+/** A pattern may name the source or the compiled file. */
+function matches(pattern: RegExp, file: string): boolean {
+  return pattern.test(file) || pattern.test(file.replace(/ts$/, 'js'));
 }

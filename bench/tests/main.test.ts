@@ -61,7 +61,13 @@ test('the summary names skipped suites and slow files, which only test:all runs'
   assert.match(runOn(files, '--select', 'all').stdout, /\n2 passed, 0 failed, 1 skipped\n$/);
   const slowOnly = runOn(files, 'sim/');
   assert.is(slowOnly.status, 2);
-  assert.match(slowOnly.stderr, 'npm run test:all');
+  assert.match(slowOnly.stderr, /^no test file matches .*; use npm run test:all\n/);
+});
+
+test('a pattern that matches nothing is an error, even next to one that matches', () => {
+  const { status, stderr } = runOn({ 'io/a.test.ts': PASSING }, 'io/a', 'renamed');
+  assert.is(status, 2);
+  assert.match(stderr, /^no test file matches \/renamed\/\n/);
 });
 
 test('properties try the same cases in every run, unless --seed or --runs is given', () => {

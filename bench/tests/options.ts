@@ -3,7 +3,7 @@
 
 import { parseArgs } from 'node:util';
 import { integerOption, readCommandLine } from '../rig/command-line.ts';
-import { SELECTIONS, type Selection } from './files.ts';
+import { type Chosen, chooseTests, SELECTIONS, type Selection } from './files.ts';
 
 /** What every property test is run with. */
 export interface PropertyOptions {
@@ -12,10 +12,8 @@ export interface PropertyOptions {
   readonly runs: number | undefined;
 }
 
-export interface Options extends PropertyOptions {
+export interface Options extends PropertyOptions, Chosen {
   readonly selection: Selection;
-  /** A file runs if any of these matches its path, or if there are none. */
-  readonly patterns: readonly RegExp[];
   /** Whether to store the measured times for scheduling later runs. */
   readonly isRecording: boolean;
 }
@@ -47,9 +45,10 @@ function parseOptions(args: readonly string[]): Options {
   });
   const selection = SELECTIONS.find((name) => name === values.select);
   if (selection === undefined) throw new Error(`--select is one of ${SELECTIONS.join(', ')}`);
+  const patterns = positionals.map((text) => new RegExp(text));
   return {
     selection,
-    patterns: positionals.map((text) => new RegExp(text)),
+    ...chooseTests(selection, patterns),
     seed: integerOption('seed', values.seed, 0, 0x7fff_ffff),
     runs: values.runs === undefined ? undefined : integerOption('runs', values.runs, 1, 1e9),
     isRecording: values.record,
