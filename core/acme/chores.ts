@@ -124,7 +124,7 @@ export function doChore(tx: Transaction, held: Held, chore: Chore): Chore | unde
   tx.need(page.flatMap(needs));
   for (const record of page) each(tx, held, record);
   if (page.length === limit) return { ...chore, afterId: page.at(-1)!.id };
-  if (chore.chore === 'index') held.reusable.markLoaded();
+  if (chore.chore === 'index') held.reusable.markLoaded(chore.nowMs);
   return undefined;
 }
 

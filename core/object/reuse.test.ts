@@ -21,7 +21,7 @@ function authorization(id: string, value: string, status = 'valid', expiresMs = 
 test('before everything was shown to it there may be more than it finds', () => {
   const index = indexOf(4);
   assert.ok(index.mayHaveMore('me', 'dns:a', Number.MAX_SAFE_INTEGER));
-  index.markLoaded();
+  index.markLoaded(0);
   assert.not(index.mayHaveMore('me', 'dns:a', 0));
 });
 
@@ -62,7 +62,7 @@ test('when one of two valid ones goes, the other is still found', () => {
 
 test('beyond the bound the oldest goes, and is asked for until it would expire', () => {
   const index = indexOf(2);
-  index.markLoaded();
+  index.markLoaded(0);
   index.write(authorization('1', 'a', 'valid', 70), 0);
   index.write(authorization('2', 'b', 'valid', 90), 0);
   index.write(authorization('3', 'c', 'valid', 90), 0);
@@ -78,14 +78,14 @@ test('what is dropped while the index is being filled is asked for', () => {
   const index = indexOf(1);
   index.write(authorization('1', 'a', 'valid', 70), 0);
   index.write(authorization('2', 'b', 'valid', 70), 0);
-  index.markLoaded();
+  index.markLoaded(0);
   assert.ok(index.mayHaveMore('me', 'dns:a', 69), 'it was dropped and is still valid');
   assert.not(index.mayHaveMore('me', 'dns:b', 69));
 });
 
 test('many valid ones of one name count towards the bound', () => {
   const index = indexOf(8);
-  index.markLoaded();
+  index.markLoaded(0);
   for (let i = 0; i < 9; i++) index.write(authorization(`${i}`, 'a'), 0);
   assert.is(index.find('me', 'dns:a'), undefined);
   assert.ok(index.mayHaveMore('me', 'dns:a', 0));
@@ -93,7 +93,7 @@ test('many valid ones of one name count towards the bound', () => {
 
 test('a drop after everything dropped has expired begins a new filter', () => {
   const index = indexOf(1);
-  index.markLoaded();
+  index.markLoaded(0);
   index.write(authorization('1', 'a', 'valid', 70), 0);
   index.write(authorization('2', 'b', 'valid', 170), 0);
   index.write(authorization('3', 'c', 'valid', 190), 100);
@@ -103,7 +103,7 @@ test('a drop after everything dropped has expired begins a new filter', () => {
 
 test('what passes in bulk is asked for, and changes what is known', () => {
   const index = indexOf(2);
-  index.markLoaded();
+  index.markLoaded(0);
   index.write(authorization('1', 'a', 'valid', 70), 0);
   index.pass(authorization('1', 'a', 'revoked', 70), 0);
   assert.is(index.find('me', 'dns:a'), undefined);
@@ -113,6 +113,32 @@ test('what passes in bulk is asked for, and changes what is known', () => {
   assert.is(index.find('me', 'dns:b'), undefined);
   assert.ok(index.mayHaveMore('me', 'dns:b', 69));
   assert.not(index.mayHaveMore('me', 'dns:c', 69));
+});
+
+test('after the clock goes back, the database is searched for what had seemed expired', () => {
+  const valid = authorization('1', 'a', 'valid', 100);
+  const whileAhead: { readonly [how: string]: (index: ReusableAuthorizations) => void } = {
+    'not loaded at startup': (index) => index.markLoaded(500),
+    'skipped when written': (index) => index.write(valid, 500),
+    'skipped in a bulk merge': (index) => index.pass(valid, 500),
+    'evicted by another one for the same name': (index) => {
+      index.write(valid, 0);
+      index.write(authorization('2', 'a', 'pending', 600), 500);
+    },
+    'cleared from the filter': (index) => {
+      index.pass(valid, 0);
+      index.pass(authorization('2', 'b', 'valid', 600), 500);
+    },
+  };
+  for (const [how, lose] of Object.entries(whileAhead)) {
+    const index = indexOf(4);
+    index.markLoaded(0);
+    lose(index);
+    index.write(authorization('3', 'c'), 10);
+    assert.is(index.find('me', 'dns:a'), undefined, how);
+    assert.ok(index.mayHaveMore('me', 'dns:a', 10), how);
+    assert.not(index.mayHaveMore('me', 'dns:a', 500), how);
+  }
 });
 
 test('RFC 8555 §7.1.4: a valid authorization is reused for a new order of its account', () => {

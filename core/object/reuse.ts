@@ -2,7 +2,8 @@
 // order for a new name costs no database read. Beyond a bound the oldest names are remembered in a
 // filter only, which costs a few bits each instead of some 300 octets.
 // Invariant: a name that is not found here and that `mayHaveMore` denies has no valid
-// authorization. Never here: deciding whether an authorization is still good.
+// authorization, even after the wall clock has gone back.
+// Never here: deciding whether an authorization is still good.
 
 import { BloomFilter } from '../lib/bloom-filter.ts';
 import type { Draft } from '../step/transaction.ts';
@@ -22,6 +23,11 @@ export class ReusableAuthorizations {
   /** The names that were dropped although they may still be valid, until this moment. */
   readonly #dropped: BloomFilter;
   #droppedUntilMs = 0;
+  /**
+   * The latest wall-clock time at which expired authorizations were skipped or evicted. If the clock
+   * goes back they are valid again, so the index is incomplete for any earlier time.
+   */
+  #prunedAtMs = 0;
 
   /** At most `limit` authorizations, and a filter of `filterBits` for names beyond them. */
   constructor(limit: number, filterBits: number) {
@@ -31,13 +37,14 @@ export class ReusableAuthorizations {
 
   /** Whether the database may hold a valid authorization for this name that is not found here. */
   mayHaveMore(account: string, name: string, nowMs: number): boolean {
-    if (!this.#isLoaded) return true;
+    if (!this.#isLoaded || nowMs < this.#prunedAtMs) return true;
     return nowMs < this.#droppedUntilMs && this.#dropped.mayHold(keyOf(account, name));
   }
 
-  /** Says that everything the database held at start has been shown to `write`. */
-  markLoaded(): void {
+  /** Call once every stored authorization that was valid at `asOfMs` has been passed to `write`. */
+  markLoaded(asOfMs: number): void {
     this.#isLoaded = true;
+    this.#prunedAtMs = Math.max(this.#prunedAtMs, asOfMs);
   }
 
   find(account: string, name: string): string | undefined {
@@ -46,6 +53,7 @@ export class ReusableAuthorizations {
 
   /** Takes note of an authorization as it was just written or read. */
   write(authorization: Draft, nowMs: number): void {
+    this.#prunedAtMs = Math.max(this.#prunedAtMs, nowMs);
     const { account } = authorizationMade(authorization);
     const expiresMs = authorizationEndMs(authorization);
     const key = keyOf(account, nameKey(authorization));
@@ -64,6 +72,7 @@ export class ReusableAuthorizations {
 
   /** Takes note of one of many that were merged at once: nothing makes room for it. */
   pass(authorization: Draft, nowMs: number): void {
+    this.#prunedAtMs = Math.max(this.#prunedAtMs, nowMs);
     const { account } = authorizationMade(authorization);
     const expiresMs = authorizationEndMs(authorization);
     const key = keyOf(account, nameKey(authorization));
