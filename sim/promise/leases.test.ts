@@ -1,7 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Input } from '../../core/contract/input.ts';
+import type { Json } from '../../core/lib/json.ts';
 import type { Lease } from '../../core/record/lattice.ts';
 import type { Record } from '../../core/record/record.ts';
+import { recordToJson } from '../../core/replica/page.ts';
 import { History, response } from '../testing/history.ts';
 import { leases } from './leases.ts';
 
@@ -49,6 +52,40 @@ test('taking over a lease that has lapsed is right, and its gap is measured', ()
   const { history, figures } = takeOver(151_000);
   assert.equal(history.promises, []);
   assert.is(figures.size, 1);
+});
+
+/** Every input that carries a delta, each with this record. */
+function deliveries(record: Record): readonly Input[] {
+  const page: Json = { records: [recordToJson(record)] };
+  return [
+    { kind: 'told', from: 'n0', page },
+    { kind: 'asked', from: 'n0', exchange: 1, ask: {}, push: page },
+    { kind: 'redeemed', from: 'n0', request: 1, answer: { page } },
+  ];
+}
+
+test('a node is not blamed for a lease that a peer forged in its name and under its dot', () => {
+  const forged = order(lease('n1', 2), 'n1.1', 1);
+  for (const input of deliveries(forged)) {
+    const history = new History(leases());
+    history.writes(1, [order(lease('n0', 1), 'n0.1', 1)], 1000);
+    history.step(1, input, [], 2000);
+    // The merge can come in a later step, once the record has been loaded.
+    history.writes(1, [forged], 2001);
+    assert.equal(history.promises, [], input.kind);
+  }
+});
+
+test('an early takeover is found even in a step that merges another lease of that node', () => {
+  for (const input of deliveries(order(lease('n1', 1), 'n1.1', 1))) {
+    const history = new History(leases());
+    history.writes(1, [order(lease('n0', 2), 'n0.1', 1)], 1000);
+    const records = [order(lease('n1', 3), 'n1.1', 2)];
+    const persist = { kind: 'persist', records, forget: [], facts: new Map() } as const;
+    const joined = { kind: 'mark', name: 'concurrent versions were joined' } as const;
+    history.step(1, input, [persist, joined], 2000);
+    assert.equal(history.promises, ['nobody takes over work before its lease has lapsed']);
+  }
 });
 
 test('a lease that was on the disk at the start lapses from then on, whatever else is merged', () => {

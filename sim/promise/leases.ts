@@ -7,10 +7,12 @@
 // and nothing else. It reports the smallest gap of a run: from the end of the owner's window, by the
 // owner's clock, to the moment of taking over.
 // Excuses: a version of the lease that the taker had not seen; a lease whose epochs a liar has used
-// up, so that nobody can hold it; a lease that somebody else says this node has taken.
+// up, so that nobody can hold it; a lease in this node's name that it received from a peer.
 
 import { ownerOf } from '../../core/cluster/leases.ts';
 import type { Effect } from '../../core/contract/effect.ts';
+import type { Input } from '../../core/contract/input.ts';
+import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import { stateOf } from '../../core/record/columns.ts';
 import { LATTICES, type Lease } from '../../core/record/lattice.ts';
 import { keyText, type Record } from '../../core/record/record.ts';
@@ -25,8 +27,6 @@ const PROMISE = 'nobody takes over work before its lease has lapsed';
 const BEGUN = 'only who holds the lease begins the work';
 const BELIEVED = 'only who holds the lease writes what came of the work';
 
-/** In such a step a node writes what others have said of a record and what it knew, as one. */
-const JOINED = 'concurrent versions were joined';
 const DUTY = keyText({ kind: 'lease', id: 'duty' });
 
 /** A version of a lease as one node knows it. */
@@ -43,6 +43,8 @@ type Written = Map<string, { readonly monoMs: number; readonly boot: number }>;
 export function leases(): Checker {
   const nodes: Map<string, Known>[] = [];
   const written: Written = new Map();
+  /** Lease versions that were sent to the node they name, which therefore did not claim them then. */
+  const received = new Set<string>();
   const answers = new CommandAnswers();
   let smallestMs: number | undefined;
   return {
@@ -53,6 +55,9 @@ export function leases(): Checker {
       if (observation.kind === 'start') nodes[observation.node] = knownAtStart(observation, world);
       if (observation.kind !== 'step') return undefined;
       const known = (nodes[observation.node] ??= new Map());
+      for (const version of leasesIn(observation.input, world.nodes[observation.node]!.id)) {
+        received.add(version);
+      }
       let finding: Finding | undefined;
       for (const effect of observation.effects) {
         finding ??= begun(known, world, observation.node, effect);
@@ -60,7 +65,7 @@ export function leases(): Checker {
         finding ??= told && onDuty(known, world, observation.node, told);
         if (effect.kind !== 'persist') continue;
         for (const record of effect.records) {
-          const taken = follow(known, written, world, observation, record);
+          const taken = follow(known, written, received, world, observation, record);
           if (taken === undefined) continue;
           if (taken.gapMs !== undefined)
             smallestMs = Math.min(smallestMs ?? taken.gapMs, taken.gapMs);
@@ -98,8 +103,9 @@ function knownAtStart(
 function follow(
   known: Map<string, Known>,
   written: Written,
+  received: ReadonlySet<string>,
   world: WorldView,
-  { node, now, input, effects }: Extract<Observation, { kind: 'step' }>,
+  { node, now, input }: Extract<Observation, { kind: 'step' }>,
   record: Record,
 ): { readonly gapMs?: number; readonly finding?: Finding } | undefined {
   const key = keyText(record);
@@ -117,13 +123,14 @@ function follow(
   if (before !== undefined && LATTICES.lease.leq(lease, before.lease)) return undefined;
   known.set(key, { lease, sinceMonoMs: now.monoMs, boot });
   if (lease.node !== view.id || isForeign(record, world, node)) return undefined;
-  // A restored node hears from others what it had claimed itself.
-  if (written.has(versionText(key, lease))) return undefined;
-  written.set(versionText(key, lease), { monoMs: now.monoMs, boot });
+  // An own dot does not prove an own claim: a join gets one, and a peer can forge one. A restored
+  // node also gets its earlier claims back from its peers.
+  const version = versionText(key, lease);
+  if (received.has(version) || written.has(version)) return undefined;
+  written.set(version, { monoMs: now.monoMs, boot });
   if (before === undefined || before.lease.node === lease.node) return undefined;
   // Its owner has given it back.
   if (before.lease.released) return undefined;
-  if (effects.some((effect) => effect.kind === 'mark' && effect.name === JOINED)) return undefined;
   const gapMs = gapOf(written, world, key, before.lease);
   const quietMs = now.monoMs - before.sinceMonoMs;
   const ttlMs = world.options.ownershipTtlSecs * 1000;
@@ -131,6 +138,25 @@ function follow(
   const end = `n${node} takes over ${recordText(record)} ${quietMs} ms after it saw the lease of ${before.lease.node}, which is good for ${ttlMs} ms`;
   const finding = { promise: PROMISE, nodes: [node], story: storyOf(world, record.id, end) };
   return gapMs === undefined ? { finding } : { gapMs, finding };
+}
+
+/** The lease versions naming `owner` in the delta that an input carries. It may be malformed. */
+function leasesIn(input: Input, owner: string): readonly string[] {
+  const page = pageOf(input);
+  const records = isJsonObject(page) ? page['records'] : undefined;
+  if (!Array.isArray(records)) return [];
+  return (records as readonly Json[]).flatMap((record) => {
+    const [kind, id, , , fields] = Array.isArray(record) ? (record as readonly Json[]) : [];
+    const lease = isJsonObject(fields) ? ownerOf({ fields }) : undefined;
+    if (lease?.node !== owner) return [];
+    return [versionText(keyText({ kind: String(kind), id: String(id) }), lease)];
+  });
+}
+
+function pageOf(input: Input): Json | undefined {
+  if (input.kind === 'told') return input.page;
+  if (input.kind === 'asked') return input.push;
+  return input.kind === 'redeemed' && isJsonObject(input.answer) ? input.answer['page'] : undefined;
 }
 
 /** Work that a node begins although it knows that another one has it. */
