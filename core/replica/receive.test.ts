@@ -9,16 +9,18 @@ import { advance, digestFrom, EMPTY_DIGEST } from './digest.ts';
 import { type Ask, type Page, pageToJson, readPage } from './page.ts';
 import { askOf, receive } from './receive.ts';
 import {
+  deletion,
   dropPull,
   emptyReplica,
   expire,
   pullEverything,
+  purge,
   stall,
   vectorOf,
   write,
 } from './replica.ts';
 import { serve } from './serve.ts';
-import { Cluster, type Node, settleAt } from './testing/cluster.ts';
+import { alive, Cluster, heal, type Node, settleAt } from './testing/cluster.ts';
 import { HASH } from './testing/hash.ts';
 
 const AT = '000000000001-0000-a';
@@ -292,6 +294,98 @@ test('a record that the last page brings anew is not removed by its listing', ()
     const counted = advance(EMPTY_DIGEST, HASH, [{ before: undefined, after: put[0]! }]);
     assert.is(digestFrom(state.digest, 0), digestFrom(counted, 0));
   }
+});
+
+/** Two honest nodes that hold the operators a to e. A listing of them takes several pages. */
+function withOperators(): { cluster: Cluster; node: Node; peer: Node } {
+  const cluster = new Cluster(2);
+  const [node, peer] = cluster.nodes as [Node, Node];
+  for (const id of 'abcde') cluster.put(peer, 'operator', id, { made: first(AT, id) });
+  assert.ok(heal(cluster, 20) <= 20);
+  return { cluster, node, peer };
+}
+
+/** Node 0 fetches one page from node 1. */
+function fetchPage(cluster: Cluster): void {
+  cluster.ask(0, 1);
+  cluster.deliver(cluster.wire.pop()!);
+  cluster.deliver(cluster.wire.pop()!);
+}
+
+function purgeOperator(cluster: Cluster, node: Node, id: string): void {
+  const tombstone = node.records.get(`operator/${id}`)!;
+  cluster.commit(node, purge(node.state, [tombstone], cluster.nowMs, 0));
+}
+
+/** Takes a backup, and returns a function that restores it. */
+function backUp(cluster: Cluster, node: Node): () => void {
+  const backup = { records: new Map(node.records), facts: new Map(node.facts) };
+  return () => {
+    Object.assign(node, backup);
+    cluster.restart(node, false);
+  };
+}
+
+/** Node 0 has seen the listing leave out operator a, and has not finished the fetch. */
+function assertListedAsDeleted({ state }: Node): void {
+  assert.equal(state.pulls.get('n1')!.listing!.gone[0], { kind: 'operator', id: 'a' });
+}
+
+/** The nodes converge on these operators, and each digest matches the records of its node. */
+function assertConverges(cluster: Cluster, ids: string): void {
+  assert.ok(heal(cluster, 20) <= 20);
+  for (const node of cluster.nodes) {
+    const live = [...node.records.values()].filter(({ fields }) => !('deleted' in fields));
+    assert.equal(live.map(({ id }) => id).sort(), [...ids]);
+    assert.equal(alive(cluster, node), alive(cluster, cluster.nodes[0]!));
+    const steps = live.map((after) => ({ before: undefined, after }));
+    assert.is(digestFrom(node.state.digest, 0), digestFrom(advance(EMPTY_DIGEST, HASH, steps), 0));
+  }
+}
+
+test('a record that an honest peer lists as deleted, then sends as a tombstone, leaves the digest once', () => {
+  const { cluster, node, peer } = withOperators();
+  for (const id of 'ab') cluster.put(peer, 'operator', id, deletion(AT));
+  // Purging b first raises the floor past both tombstones, so the restore does not lower it.
+  purgeOperator(cluster, peer, 'b');
+  const restore = backUp(cluster, peer);
+  purgeOperator(cluster, peer, 'a');
+  fetchPage(cluster);
+  fetchPage(cluster);
+  assertListedAsDeleted(node);
+  restore();
+  fetchPage(cluster);
+  assert.is(node.state.pulls.size, 0, 'that was the last page');
+  assert.ok('deleted' in node.records.get('operator/a')!.fields);
+  assertConverges(cluster, 'cde');
+});
+
+test('a record that an honest peer lost, then restores and sends with an update, is kept', () => {
+  const { cluster, node, peer } = withOperators();
+  cluster.put(peer, 'operator', 'a', { status: 'disabled' });
+  const restore = backUp(cluster, peer);
+  peer.records.delete('operator/a');
+  cluster.keep(node, pullEverything(node.state, 'n1'));
+  fetchPage(cluster);
+  assertListedAsDeleted(node);
+  restore();
+  assertConverges(cluster, 'abcde');
+  assert.is(node.records.get('operator/a')!.fields['status'], 'disabled');
+});
+
+test('a deleted record stays deleted when it is updated while the listing is in progress', () => {
+  const { cluster, node, peer } = withOperators();
+  cluster.put(peer, 'operator', 'a', deletion(AT));
+  purgeOperator(cluster, peer, 'a');
+  fetchPage(cluster);
+  fetchPage(cluster);
+  assertListedAsDeleted(node);
+  cluster.put(node, 'operator', 'a', { status: 'disabled' });
+  // The peer is offered the update first, and could send it back with its last page.
+  cluster.ask(1, 0);
+  cluster.deliver(cluster.wire.pop()!);
+  cluster.deliver(cluster.wire.pop()!);
+  assertConverges(cluster, 'bcde');
 });
 
 test.run();

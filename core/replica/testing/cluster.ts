@@ -193,7 +193,7 @@ export class Cluster {
 
   /** A restart from what is durable. */
   restart(node: Node, isSure: boolean): void {
-    const boot = `boot${this.unique()}`;
+    const boot = `reboot${this.unique()}`;
     const state = replicaFrom(node.facts, boot) as ReplicaState;
     node.known.clear();
     node.state = state;
