@@ -13,7 +13,10 @@ const DEPENDENCIES = fileURLToPath(new URL('../../../node_modules', import.meta.
 /** For requests that the balancer had given to the node before. */
 const DRAIN_MS = 500;
 
-/** What the release asks of better-sqlite3, which is compiled at installation. */
+/**
+ * Stands in for better-sqlite3, which release fdf05c6 imports unconditionally. The version that we
+ * depend on is not installed on Node.js 20 and crashes it, so this shim must shadow it.
+ */
 const SQLITE = `import Database from 'libsql';
 const { prototype } = new Database(':memory:').prepare('SELECT 1').constructor;
 prototype.pluck = function () {

@@ -44,6 +44,18 @@ test('whatever the packed program imports is in the package or in its dependenci
   assert.equal(missing, []);
 });
 
+test('the lock file tells npm not to compile better-sqlite3', () => {
+  const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
+  assert.is(
+    packages['node_modules/better-sqlite3'].gypfile,
+    false,
+    'npm removes "gypfile": false whenever it rewrites package-lock.json. Without it, "npm ci" runs ' +
+      'node-gyp and silently drops better-sqlite3 on machines that have no build tools. ' +
+      'Fix: add "gypfile": false to the entry "node_modules/better-sqlite3" in package-lock.json, ' +
+      'or run "git checkout package-lock.json" if you did not mean to change any dependency.',
+  );
+});
+
 /**
  * Packs a copy of what is here, beside files that nobody should get. The copy has no scripts: not
  * every npm heeds --ignore-scripts here, and `prepare` would compile anew under the other tests.

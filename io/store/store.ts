@@ -42,11 +42,22 @@ export interface StoreStats {
   readonly recordsRead: number;
 }
 
+/** Which SQLite driver a store uses. */
+export interface SqliteInfo {
+  readonly driver: string;
+  /** The version of SQLite that the driver contains. */
+  readonly version: string;
+  /** The preferred drivers that could not be loaded, each as `name: reason`. */
+  readonly skipped: readonly string[];
+}
+
 /**
  * Every method rejects with a `StoreError`. Ids, kinds and origins compare as UTF-8 bytes.
  * What is handed in is copied before the call returns; what is handed out belongs to the caller.
  */
 export interface Store {
+  /** Set by the SQLite adapter only. */
+  readonly sqlite?: SqliteInfo;
   /**
    * All of it, durable when the promise settles, or none. After a rejection the store's state is
    * unknown until it is reopened: it refuses everything but `close`.

@@ -4,7 +4,7 @@
 
 import type { Selection } from '../../../core/record/columns.ts';
 import { type Cell, type FoundRow, ROW_CELLS, TERM_CELLS } from '../row.ts';
-import { StoreError } from '../store.ts';
+import { type SqliteInfo, StoreError } from '../store.ts';
 import { RECORD_COLUMNS } from './conditions.ts';
 import { outdatedBy } from './search-terms.ts';
 import type { SqliteStatement } from './sqlite-driver.ts';
@@ -46,6 +46,10 @@ export class SqliteDatabase {
 
   constructor(file: string, options: SqliteOptions) {
     this.#opened = openDatabase(file, options);
+  }
+
+  get info(): SqliteInfo {
+    return this.#opened.info;
   }
 
   /** All of the batch, durable on return. Throws, and refuses everything from then on. */

@@ -4,9 +4,9 @@
 
 import { closeSync, existsSync, mkdirSync, openSync, realpathSync, statSync } from 'node:fs';
 import { dirname, isAbsolute } from 'node:path';
-import { StoreError } from '../store.ts';
+import { type SqliteInfo, StoreError } from '../store.ts';
 import { MIGRATIONS, type Migration } from './schema.ts';
-import { connectSqlite, type SqliteConnection, type SqliteDriver } from './sqlite-driver.ts';
+import { chooseDriver, type SqliteConnection, type SqliteDriver } from './sqlite-driver.ts';
 import { explainSqlite } from './sqlite-remedies.ts';
 
 /** "AKAM": what `file` and sqlite3 show of whose database it is. */
@@ -25,6 +25,7 @@ export interface SqliteOptions {
 
 export interface OpenDatabase {
   readonly database: SqliteConnection;
+  readonly info: SqliteInfo;
   /** Throws a `StoreError` when the file or its log was deleted or replaced since it was opened. */
   requireInPlace(): void;
   /** Gives the file back, for another process to open. */
@@ -42,21 +43,23 @@ export function openDatabase(file: string, options: SqliteOptions = {}): OpenDat
   if (options.mustExist && !existsSync(file)) throw new StoreError('failed', absent(file));
   const path = prepareFile(file);
   const busyMs = options.busyMs ?? DEFAULT_BUSY_MS;
-  const drivers = options.driver && [options.driver];
+  const driver = chooseDriver(options.driver && [options.driver]);
   const connect = (at: string): SqliteConnection => {
     try {
-      return connectSqlite(at, busyMs, drivers);
+      return driver.connect(at, busyMs);
     } catch (error) {
       throw explainSqlite(at, error);
     }
   };
   const unlock = lock(path, connect);
   let database: SqliteConnection | undefined;
+  let version: string;
   try {
     database = connect(path);
     identify(database, path);
     configure(database, options);
     migrate(database, path);
+    version = String(database.prepare('SELECT sqlite_version()').get()?.[0]);
   } catch (error) {
     database?.close();
     unlock();
@@ -65,6 +68,7 @@ export function openDatabase(file: string, options: SqliteOptions = {}): OpenDat
   const opened = database;
   return {
     database: opened,
+    info: { driver: driver.name, version, skipped: driver.skipped },
     requireInPlace: placeKeeper(path),
     release: () => {
       opened.close();

@@ -18,6 +18,7 @@ test('an error names the file, what happened, and what to do', () => {
     ['attempt to write a readonly database', `${path} belongs to user ${user}`],
     ['unable to open database file', `and this is user ${user}`],
     ['Unable to open connection to local database', `and this is user ${user}`],
+    ['Cannot open database because the directory does not exist', `and this is user ${user}`],
     ['disk I/O error', 'the log of the kernel'],
     ['database disk image is malformed', 'akamu restore'],
   ];

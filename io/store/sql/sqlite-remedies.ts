@@ -7,7 +7,7 @@ import { StoreError } from '../store.ts';
 
 const REMEDIES: readonly (readonly [said: RegExp, remedy: (path: string) => string])[] = [
   [/is full|ENOSPC/, () => 'make room on its disk'],
-  [/unable to open|readonly database|EACCES|EPERM/i, ownerOf],
+  [/unable to open|cannot open database|readonly database|EACCES|EPERM/i, ownerOf],
   [/EROFS/, () => 'its disk is mounted read-only: name another file in [database] url'],
   [/disk I\/O error|EIO/, () => 'its disk may be failing: look into the log of the kernel'],
   [/malformed|not a database/, () => 'it is damaged: move it away and use akamu restore'],

@@ -39,7 +39,7 @@ export interface Failure {
   readonly detail: string;
 }
 
-/** The first answer says whether the database could be opened. */
+/** The first message is the `SqliteInfo` of the opened database, or a `Failure`. */
 function main(port: NonNullable<typeof parentPort>): void {
   const { file, options } = workerData as WorkerStart;
   let database: SqliteDatabase;
@@ -49,7 +49,7 @@ function main(port: NonNullable<typeof parentPort>): void {
     port.postMessage(failureOf(error));
     return;
   }
-  port.postMessage(null);
+  port.postMessage(database.info);
   port.on('message', (request: Request) => {
     port.postMessage(answer(database, request));
     if (request[0] === 'close') port.close();

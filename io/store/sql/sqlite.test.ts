@@ -1,7 +1,15 @@
 // The contract for the store in a SQLite file, and what only a file can get wrong.
 
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -9,15 +17,13 @@ import * as assert from 'uvu/assert';
 import { MAX_PAGE_RECORDS } from '../row.ts';
 import { MOST_WAITING, type Store, StoreError } from '../store.ts';
 import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
+import { LOADED_DRIVERS } from '../testing/sqlite-drivers.ts';
 import { storeContract } from '../testing/store.contract.ts';
 import { openSqlite, type SqliteOptions } from './sqlite.ts';
-import { connectSqlite, loadDriver, SQLITE_DRIVERS, type SqliteDriver } from './sqlite-driver.ts';
+import { connectSqlite, type SqliteDriver } from './sqlite-driver.ts';
 import { openDatabase } from './sqlite-open.ts';
 
-/** Those that this Node.js can load. */
-const DRIVERS = SQLITE_DRIVERS.filter((name) => typeof loadDriver(name) !== 'string');
-
-for (const driver of DRIVERS) {
+for (const driver of LOADED_DRIVERS) {
   storeContract(driver, async () => {
     const directory = mkdtempSync(join(tmpdir(), 'akamu-store-'));
     return {
@@ -59,22 +65,32 @@ async function failureOf(promise: Promise<unknown>): Promise<StoreError> {
   return error as StoreError;
 }
 
-test('where no library can be loaded, the error says what to install', () => {
-  const gone = 'no-such-library' as SqliteDriver;
-  try {
-    connectSqlite(':memory:', 0, [gone]);
-    assert.unreachable();
-  } catch (error) {
-    assert.is((error as StoreError).fault, 'driverless');
-    assert.match((error as StoreError).message, 'use Node.js 22.18 or later, run "npm install');
+/** For behavior that depends on a driver's errors, locks or defaults. */
+function testEachDriver(
+  title: string,
+  run: (file: string, driver: SqliteDriver) => Promise<void>,
+): void {
+  for (const driver of LOADED_DRIVERS) {
+    test(`${driver}: ${title}`, () => withFile((file) => run(file, driver)));
   }
+}
+
+testEachDriver('the store reports its driver and the version of SQLite', async (file, driver) => {
+  await withStore(
+    file,
+    async ({ sqlite }) => {
+      assert.is(sqlite?.driver, driver);
+      assert.match(sqlite!.version, /^3\.\d+\.\d+$/);
+    },
+    { driver },
+  );
 });
 
 test('what one library has written the other opens, also a log that was left behind', () =>
   withFile(async (file) => {
     const written = [sampleRecord('order', '0', 1)];
     await withStore(file, (store) => store.commit(batchOf(written)));
-    for (const driver of [...DRIVERS, ...DRIVERS].reverse()) {
+    for (const driver of [...LOADED_DRIVERS, ...LOADED_DRIVERS].reverse()) {
       const copy = `${file}-${written.length}`;
       await withStore(
         file,
@@ -89,7 +105,7 @@ test('what one library has written the other opens, also a log that was left beh
         { driver },
       );
       assert.ok(statSync(`${copy}-wal`).size > 0);
-      for (const other of DRIVERS) {
+      for (const other of LOADED_DRIVERS) {
         const again = `${copy}-${other}`;
         for (const suffix of ['', '-wal']) copyFileSync(copy + suffix, again + suffix);
         const read = async (store: Store): Promise<void> =>
@@ -99,21 +115,27 @@ test('what one library has written the other opens, also a log that was left beh
     }
   }));
 
-test('a second opener is told which file is in use and what to do', () =>
-  withFile(async (file) => {
-    await withStore(file, async (store) => {
-      const error = await failureOf(openSqlite(file, { busyMs: 50 }));
-      assert.is(error.fault, 'locked');
-      assert.match(error.message, file);
-      assert.match(error.message, 'stop that process, or give this node its own [database] url');
-      const script = file.replace('akamu.db', 'second-opener.mjs');
-      writeFileSync(script, openingScript(file));
-      const child = spawnSync(process.execPath, [script]);
-      assert.is(child.stdout.toString().trim(), 'locked', child.stderr.toString());
-      await store.commit(batchOf([sampleRecord('order', 'still-works', 1)]));
-    });
-    await withStore(file, (store) => store.check());
-  }));
+testEachDriver(
+  'a second opener is told which file is in use and what to do',
+  async (file, driver) => {
+    await withStore(
+      file,
+      async (store) => {
+        const error = await failureOf(openSqlite(file, { busyMs: 50, driver }));
+        assert.is(error.fault, 'locked');
+        assert.match(error.message, file);
+        assert.match(error.message, 'stop that process, or give this node its own [database] url');
+        const script = file.replace('akamu.db', 'second-opener.mjs');
+        writeFileSync(script, openingScript(file));
+        const child = spawnSync(process.execPath, [script]);
+        assert.is(child.stdout.toString().trim(), 'locked', child.stderr.toString());
+        await store.commit(batchOf([sampleRecord('order', 'still-works', 1)]));
+      },
+      { driver },
+    );
+    await withStore(file, (store) => store.check(), { driver });
+  },
+);
 
 test('a thread that dies is reported, not waited for', () =>
   withFile(async (file) => {
@@ -129,24 +151,23 @@ function openingScript(file: string): string {
     await openSqlite(${JSON.stringify(file)}, { busyMs: 50 }).catch((e) => console.log(e.fault));`;
 }
 
-test('a file of another program is refused and left alone', () =>
-  withFile(async (file) => {
-    await withStore(file, async () => undefined);
-    const text = file.replace('akamu.db', 'text');
-    writeFileSync(text, 'not a database, but long enough to look like one\n'.repeat(100));
-    assert.is((await failureOf(openSqlite(text))).fault, 'foreign');
-    const other = file.replace('akamu.db', 'other.db');
-    const database = connectSqlite(other);
-    database.exec('CREATE TABLE songs (title)');
-    database.close();
-    const error = await failureOf(openSqlite(other));
-    assert.is(error.fault, 'foreign');
-    assert.match(error.message, other);
-    const again = connectSqlite(other);
-    const tables = again.prepare('SELECT name FROM sqlite_schema').all();
-    again.close();
-    assert.equal(tables, [['songs']]);
-  }));
+testEachDriver('a file of another program is refused and left alone', async (file, driver) => {
+  await withStore(file, async () => undefined, { driver });
+  const text = file.replace('akamu.db', 'text');
+  writeFileSync(text, 'not a database, but long enough to look like one\n'.repeat(100));
+  assert.is((await failureOf(openSqlite(text, { driver }))).fault, 'foreign');
+  const other = file.replace('akamu.db', 'other.db');
+  const database = connectSqlite(other, 0, [driver]);
+  database.exec('CREATE TABLE songs (title)');
+  database.close();
+  const error = await failureOf(openSqlite(other, { driver }));
+  assert.is(error.fault, 'foreign');
+  assert.match(error.message, other);
+  const again = connectSqlite(other, 0, [driver]);
+  const tables = again.prepare('SELECT name FROM sqlite_schema').all();
+  again.close();
+  assert.equal(tables, [['songs']]);
+});
 
 test('a path that cannot be created is named in the error', async () => {
   const error = await failureOf(openSqlite('/dev/null/akamu.db'));
@@ -178,8 +199,9 @@ test('a database that must exist is not created', () =>
     await withStore(file, (store) => store.check(), { mustExist: true });
   }));
 
-test('a full disk refuses the commit whole, and everything after it until reopened', () =>
-  withFile(async (file) => {
+testEachDriver(
+  'a full disk refuses the commit whole, and everything after it until reopened',
+  async (file, driver) => {
     const small = sampleRecord('order', 'small', 1);
     const huge = sampleRecord('order', 'huge', 2, { blob: 'x'.repeat(1_000_000) });
     const run = async (store: Store): Promise<void> => {
@@ -191,22 +213,64 @@ test('a full disk refuses the commit whole, and everything after it until reopen
         failureOf(store.load([small])),
       ]);
       assert.is(failed.fault, 'failed');
-      assert.match(failed.message, 'full');
+      assert.match(failed.message, 'is full; make room on its disk');
       assert.equal([queued.fault, read.fault], ['stopped', 'stopped']);
       assert.is((await failureOf(store.commit(batchOf([late])))).fault, 'stopped');
       assert.is((await failureOf(store.check())).fault, 'stopped');
     };
-    await withStore(file, run, { maxPages: 100 });
-    await withStore(file, async (store) => {
-      assert.equal(await store.after('node.1', 0, 9), [small]);
-      assert.equal(await store.meta(), new Map([['seq', '1']]));
-    });
-  }));
+    await withStore(file, run, { maxPages: 100, driver });
+    await withStore(
+      file,
+      async (store) => {
+        assert.equal(await store.after('node.1', 0, 9), [small]);
+        assert.equal(await store.meta(), new Map([['seq', '1']]));
+      },
+      { driver },
+    );
+  },
+);
 
-test('an operator who holds the database too long stops the node, but loses nothing', () =>
-  withFile(async (file) => {
+/** Creates a database with one record, closes it, and lets `edit` change its bytes. */
+async function createEdited(
+  file: string,
+  driver: SqliteDriver,
+  edit: (bytes: Buffer) => void,
+): Promise<void> {
+  await withStore(file, (store) => store.commit(batchOf([sampleRecord('order', 'a', 1)])), {
+    driver,
+  });
+  const bytes = readFileSync(file);
+  edit(bytes);
+  writeFileSync(file, bytes);
+}
+
+testEachDriver(
+  'a corrupt database is reported with the advice to restore',
+  async (file, driver) => {
+    const PAGE_BYTES = 4_096;
+    await createEdited(file, driver, (bytes) => bytes.fill(0xff, PAGE_BYTES));
+    const error = await failureOf(withStore(file, (store) => store.check(), { driver }));
+    assert.is(error.fault, 'failed');
+    assert.match(error.message, /malformed.*akamu restore/);
+  },
+);
+
+testEachDriver('a read-only database is reported with its owner', async (file, driver) => {
+  // Root ignores file permissions, but SQLite never writes to a file with an unknown write version.
+  const WRITE_VERSION_OFFSET = 18;
+  await createEdited(file, driver, (bytes) => bytes.writeUInt8(3, WRITE_VERSION_OFFSET));
+  const write = (store: Store): Promise<void> =>
+    store.commit(batchOf([sampleRecord('order', 'b', 2)]));
+  const error = await failureOf(withStore(file, write, { driver }));
+  assert.is(error.fault, 'failed');
+  assert.match(error.message, /readonly database.*belongs to user/);
+});
+
+testEachDriver(
+  'an operator who holds the database too long stops the node, but loses nothing',
+  async (file, driver) => {
     const run = async (store: Store): Promise<void> => {
-      const operator = connectSqlite(file);
+      const operator = connectSqlite(file, 0, [driver]);
       try {
         operator.exec('BEGIN IMMEDIATE');
         const error = await failureOf(store.commit(batchOf([sampleRecord('order', 'a', 1)])));
@@ -216,30 +280,41 @@ test('an operator who holds the database too long stops the node, but loses noth
         operator.close();
       }
     };
-    await withStore(file, run, { busyMs: 20 });
-    await withStore(file, async (store) => assert.equal(await store.after('node.1', 0, 9), []));
-  }));
-
-test('files are for the owner alone, directories are made, and nothing but the lock stays', () =>
-  withFile(async (file) => {
-    await withStore(file, async (store) => {
-      await store.commit(batchOf([sampleRecord('order', 'a', 1)]));
-      for (const suffix of ['', '-wal', '-shm', '.lock']) {
-        assert.is(statSync(file + suffix).mode & 0o777, 0o600, suffix);
-      }
+    await withStore(file, run, { busyMs: 20, driver });
+    await withStore(file, async (store) => assert.equal(await store.after('node.1', 0, 9), []), {
+      driver,
     });
+  },
+);
+
+testEachDriver(
+  'files are for the owner alone, directories are made, and nothing but the lock stays',
+  async (file, driver) => {
+    await withStore(
+      file,
+      async (store) => {
+        await store.commit(batchOf([sampleRecord('order', 'a', 1)]));
+        for (const suffix of ['', '-wal', '-shm', '.lock']) {
+          assert.is(statSync(file + suffix).mode & 0o777, 0o600, suffix);
+        }
+      },
+      { driver },
+    );
     assert.is(statSync(join(file, '..')).mode & 0o777, 0o700);
     assert.not.ok(existsSync(`${file}-wal`));
-  }));
+  },
+);
 
-test('every commit is synced: the log is written ahead, and synchronous is FULL', () =>
-  withFile(async (file) => {
-    const { database, release } = openDatabase(file);
+testEachDriver(
+  'every commit is synced: the log is written ahead, and synchronous is FULL',
+  async (file, driver) => {
+    const { database, release } = openDatabase(file, { driver });
     const FULL = 2;
     assert.equal(database.prepare('PRAGMA journal_mode').get(), ['wal']);
     assert.equal(database.prepare('PRAGMA synchronous').get(), [FULL]);
     release();
-  }));
+  },
+);
 
 test('the log is copied into the database while it runs, so it stays small', () =>
   withFile(async (file) => {

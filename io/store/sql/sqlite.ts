@@ -23,6 +23,7 @@ import {
   type Batch,
   MOST_WAITING,
   type Query,
+  type SqliteInfo,
   type Store,
   StoreError,
   type StoreStats,
@@ -49,7 +50,7 @@ export async function openSqlite(file: string, options: SqliteOptions = {}): Pro
   const worker = new Worker(WORKER, { workerData, name: 'sqlite' });
   const store = new SqliteStore(worker);
   try {
-    await store.opened;
+    store.sqlite = (await store.opened) as SqliteInfo;
   } catch (error) {
     await worker.terminate();
     throw error;
@@ -59,6 +60,7 @@ export async function openSqlite(file: string, options: SqliteOptions = {}): Pro
 
 class SqliteStore implements Store {
   readonly opened: Promise<unknown>;
+  sqlite?: SqliteInfo;
   readonly #worker: Worker;
   readonly #waiting: Waiting[] = [];
   readonly #stats: Counters = { commits: 0, recordsWritten: 0, reads: 0, recordsRead: 0 };

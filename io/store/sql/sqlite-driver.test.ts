@@ -1,0 +1,172 @@
+// Which SQLite drivers load, and the low-level behavior that they must share.
+
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Worker } from 'node:worker_threads';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { StoreError } from '../store.ts';
+import { LOADED_DRIVERS } from '../testing/sqlite-drivers.ts';
+import {
+  chooseDriver,
+  connectSqlite,
+  loadDriver,
+  SQLITE_DRIVERS,
+  type SqliteConnection,
+  type SqliteDriver,
+} from './sqlite-driver.ts';
+import { explainSqlite } from './sqlite-remedies.ts';
+
+const MISSING = 'no-such-driver' as SqliteDriver;
+
+/** Stated independently of the loaders, so that a broken loader cannot excuse itself. */
+const SHOULD_LOAD: { readonly [D in SqliteDriver]: boolean } = {
+  'better-sqlite3': isNodeAtLeast(22, 14) && (!isNodeMajor(23) || isNodeAtLeast(23, 6)),
+  'node:sqlite': isNodeAtLeast(22, 18) && !isNodeMajor(23),
+  libsql: true,
+};
+
+function isNodeAtLeast(major: number, minor: number): boolean {
+  const [actualMajor = 0, actualMinor = 0] = process.versions.node.split('.').map(Number);
+  return actualMajor > major || (actualMajor === major && actualMinor >= minor);
+}
+
+function isNodeMajor(major: number): boolean {
+  return process.versions.node.startsWith(`${major}.`);
+}
+
+test('every driver that supports this Node.js loads', () => {
+  const broken: string[] = [];
+  for (const name of SQLITE_DRIVERS) {
+    const reason = loadDriver(name);
+    if (typeof reason !== 'string') continue;
+    process.stdout.write(`\n${name} is not tested on Node.js ${process.version}: ${reason}\n`);
+    if (SHOULD_LOAD[name]) broken.push(`${name}: ${reason}`);
+  }
+  const fix = 'run "npm ci" with this Node.js; on Node.js 20 npm leaves better-sqlite3 out';
+  assert.equal(broken, [], `${broken.join('; ')}. If it is not installed, ${fix}`);
+});
+
+test('better-sqlite3 is the default wherever it should load', () => {
+  assert.is(chooseDriver().name === 'better-sqlite3', SHOULD_LOAD['better-sqlite3']);
+});
+
+test('a driver that does not load is skipped, and the reason is kept', () => {
+  const { name, skipped } = chooseDriver([MISSING, 'libsql', MISSING]);
+  assert.is(name, 'libsql');
+  assert.is(skipped.length, 1);
+  assert.match(skipped[0]!, /^no-such-driver: \w/);
+});
+
+test('if no driver loads, the error says what to install', () => {
+  assert.throws(
+    () => connectSqlite(':memory:', 0, [MISSING]),
+    ({ fault, message }: StoreError) =>
+      fault === 'driverless' && message.includes('use Node.js 22.18 or later, run "npm install'),
+  );
+});
+
+interface Fixture {
+  readonly driver: SqliteDriver;
+  readonly directory: string;
+  /** Opens a file in `directory`. The connection is closed after the test. */
+  connect(name: string): SqliteConnection;
+}
+
+function testEachDriver(title: string, run: (fixture: Fixture) => unknown): void {
+  for (const driver of LOADED_DRIVERS) {
+    test(`${driver}: ${title}`, async () => {
+      const directory = mkdtempSync(join(tmpdir(), 'akamu-driver-'));
+      const opened: SqliteConnection[] = [];
+      const connect = (name: string): SqliteConnection => {
+        opened.push(connectSqlite(join(directory, name), 0, [driver]));
+        return opened.at(-1)!;
+      };
+      try {
+        await run({ driver, directory, connect });
+      } finally {
+        for (const connection of opened) connection.close();
+        rmSync(directory, { recursive: true });
+      }
+    });
+  }
+}
+
+testEachDriver('values round-trip, and integers are numbers rather than bigints', ({ connect }) => {
+  const database = connect('a.db');
+  database.exec('CREATE TABLE t (high INTEGER, low INTEGER, text TEXT, absent TEXT)');
+  const row = [Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER, 'ā 🔑', null];
+  assert.is(database.prepare('INSERT INTO t VALUES (?, ?, ?, ?)').run(...row).changes, 1);
+  assert.equal(database.prepare('SELECT * FROM t').all(), [row]);
+  assert.equal(database.prepare('SELECT typeof(high), count(*) FROM t').get(), ['integer', 1]);
+  assert.is(database.prepare('SELECT * FROM t WHERE high = ?').get(0), undefined);
+});
+
+testEachDriver(
+  'VACUUM INTO, as backups use it, copies only committed rows',
+  ({ connect, directory }) => {
+    const writer = connect('a.db');
+    writer.exec('PRAGMA journal_mode = WAL; CREATE TABLE t (n); INSERT INTO t VALUES (1)');
+    writer.exec('BEGIN IMMEDIATE; INSERT INTO t VALUES (2)');
+    connect('a.db').exec(`VACUUM INTO '${join(directory, 'backup')}'`);
+    assert.equal(connect('backup').prepare('SELECT n FROM t').all(), [[1]]);
+  },
+);
+
+testEachDriver(
+  'closing a connection rolls back and releases its lock',
+  ({ connect, directory, driver }) => {
+    const holder = connectSqlite(join(directory, 'a.db'), 0, [driver]);
+    holder.exec('BEGIN EXCLUSIVE; CREATE TABLE t (n)');
+    const other = connect('a.db');
+    assert.throws(() => other.exec('BEGIN EXCLUSIVE'), /locked/);
+    holder.close();
+    other.exec('BEGIN EXCLUSIVE');
+    assert.equal(other.prepare('SELECT name FROM sqlite_schema').all(), []);
+  },
+);
+
+testEachDriver('a file name that ends in a space is not trimmed', ({ connect, directory }) => {
+  writeFileSync(join(directory, 'a.db '), '');
+  connect('a.db ').exec('CREATE TABLE t (n)');
+  assert.equal(readdirSync(directory), ['a.db ']);
+});
+
+testEachDriver('a file that cannot be opened gets a remedy', ({ connect, directory }) => {
+  for (const name of ['missing/a.db', '.']) {
+    assert.throws(
+      () => connect(name).exec('CREATE TABLE t (n)'),
+      (error: Error) =>
+        /make it writable/.test(explainSqlite(join(directory, name), error).message),
+    );
+  }
+  assert.not.ok(existsSync(join(directory, 'missing')));
+});
+
+// The reader's thread is terminated when a search times out. An addon must not abort the process then.
+testEachDriver(
+  'a worker can be terminated in mid-query',
+  async ({ connect, directory, driver }) => {
+    const script = `
+    const { parentPort, workerData: { module, file, driver } } = require('node:worker_threads');
+    import(module).then(({ connectSqlite }) => {
+      const database = connectSqlite(file, 0, [driver]);
+      const rows = database.prepare(
+        'WITH RECURSIVE c(n) AS (SELECT n FROM t UNION ALL SELECT n + 1 FROM c LIMIT 50000) SELECT n FROM c');
+      parentPort.postMessage(rows.all().length);
+      for (;;) rows.all();
+    });`;
+    const database = connect('a.db');
+    database.exec('PRAGMA journal_mode = WAL; CREATE TABLE t (n); INSERT INTO t VALUES (1)');
+    const module = new URL('./sqlite-driver.js', import.meta.url).href;
+    const workerData = { module, file: join(directory, 'a.db'), driver };
+    const worker = new Worker(script, { eval: true, workerData });
+    const message = await once(worker, 'message').finally(() => worker.terminate());
+    assert.equal(message, [50_000]);
+    assert.is(database.prepare('INSERT INTO t VALUES (2)').run().changes, 1);
+  },
+);
+
+test.run();
