@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freeStablePorts } from '../bench/rig/ports.ts';
-import { connectSqlite } from '../io/store/sql/sqlite-driver.ts';
+import { chooseDriver, connectSqlite } from '../io/store/sql/sqlite-driver.ts';
 import { until } from './testing/member.ts';
 
 const PROGRAM = fileURLToPath(new URL('./main.js', import.meta.url));
@@ -106,6 +106,26 @@ test('a server that speaks TLS starts again on what it has made', async () => {
     again.child.kill('SIGKILL');
     assert.match(again.log(), 'node: listening');
   });
+});
+
+test('a node reports its SQLite driver in the log and in the admin API', async () => {
+  const [port] = await freeStablePorts(1);
+  const end = async (_: ChildProcess, log: () => string, file: string): Promise<void> => {
+    await until(() => log().includes('node: listening'), log);
+    const { name, skipped } = chooseDriver();
+    const line = /INFO node: using SQLite driver="(\S+)" version="(3[\d.]+)"(?: skipped=(.+))?$/m;
+    const [, driver, version, reasons = '""'] = line.exec(log()) ?? [];
+    assert.equal([driver, JSON.parse(reasons)], [name, skipped.join('; ')], log());
+
+    const create = [PROGRAM, 'operator', 'create', 'jane', '--role', 'administrator'];
+    const created = spawnSync(process.execPath, create, { cwd: dirname(file), encoding: 'utf8' });
+    assert.is(created.status, 0, created.stderr);
+    const headers = { authorization: `Bearer ${/akamu_\S+/.exec(created.stdout)?.[0]}` };
+    const response = await fetch(`http://127.0.0.1:${port}/admin/config`, { headers });
+    const { sqlite } = (await response.json()) as { sqlite: unknown };
+    assert.equal(sqlite, { driver, version, skipped });
+  };
+  await withServer('127.0.0.1:0', end, ADMIN.replace(':0', `:${port}`));
 });
 
 test('a second server in one folder says what it waits for, and ends', async () => {

@@ -57,7 +57,7 @@ import { OcspResponses } from './node/ocsp.ts';
 import { isWithdrawn } from './node/own-certificate.ts';
 import { issuingFrom, issuingOf, policyOf } from './node/policy.ts';
 import { warnOfProfiles } from './node/profiles.ts';
-import { awaitStore, openReader, openStore } from './node/store.ts';
+import { awaitStore, logSqliteDriver, openReader, openStore } from './node/store.ts';
 import { Syslog } from './node/syslog.ts';
 import { auditChain } from './records/audit.ts';
 import { StatisticsDesk } from './records/statistics.ts';
@@ -93,6 +93,7 @@ export async function serve(
   // What the database knows of the CAs has to be known before their keys are made.
   const store = await awaitStore(config.database, log);
   try {
+    logSqliteDriver(store, log);
     await serveFrom(store, signals, config, log, reload);
   } finally {
     await store.close().catch(() => {});
@@ -205,6 +206,7 @@ async function serveFrom(
     ...{ gossip: peers, operator, first: new FirstLogin(), refusals: new Refusals(log) },
     server: {
       ...{ reload, audit, config: () => live.current, reader, statistics },
+      ...(store.sqlite && { sqlite: store.sqlite }),
       cosigners: () => issuanceLog.opened?.cosigners() ?? [],
       readMailAnswer: answerReader(() => live.current, validator.resolver, log),
     },

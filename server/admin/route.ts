@@ -6,6 +6,7 @@ import { mayAct, type Role } from '../../core/contract/role.ts';
 import { refusal } from '../../core/step/command-answer.ts';
 import type { Config } from '../../io/config/index.ts';
 import type { Reader } from '../../io/store/reader.ts';
+import type { SqliteInfo } from '../../io/store/store.ts';
 import type { AnswerReading } from '../../io/validate/mail-answer.ts';
 import type { CosignerStatus } from '../node/cosigners.ts';
 import type { OperatorSide } from '../node/engine.ts';
@@ -60,6 +61,8 @@ export interface ServerSide {
   /** The database of the node, beside the node. */
   readonly reader: Reader;
   readonly statistics: StatisticsDesk;
+  /** Absent unless the node's database is SQLite. */
+  readonly sqlite?: SqliteInfo;
   /** Those of the issuance log. */
   readonly cosigners: () => readonly CosignerStatus[];
   /** What an answer to a mail of this CA says, and whether that can be believed. */

@@ -21,7 +21,9 @@ export const SERVER_ROUTES: readonly Route[] = [
     path: '/admin/config',
     least: 'ca_operations',
     does: 'Shows the configuration in force, without secrets.',
-    run: async ({ server }) => json(200, { config: effectiveConfig(server.config()) }),
+    run: async ({ server: { config, sqlite } }) => {
+      return json(200, { config: effectiveConfig(config()), ...(sqlite && { sqlite }) });
+    },
   }),
   route({
     method: 'POST',

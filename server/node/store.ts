@@ -56,6 +56,17 @@ export async function awaitStore(config: DatabaseConfig, log: Log): Promise<Stor
   }
 }
 
+/** npm drops an optional dependency silently, so the line also says why a driver was skipped. */
+export function logSqliteDriver({ sqlite }: Store, log: Log): void {
+  if (sqlite === undefined) return;
+  const { driver, version, skipped } = sqlite;
+  log.info('node', 'using SQLite', {
+    driver,
+    version,
+    ...(skipped.length > 0 && { skipped: skipped.join('; ') }),
+  });
+}
+
 /** A second start in one folder waits for the first, and shall not look dead. */
 async function openAloud(config: DatabaseConfig, log: Log): Promise<Store> {
   const slow = setTimeout(() => {
