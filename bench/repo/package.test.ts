@@ -16,10 +16,17 @@ const IMPORT = /^(?:import|export)\b[^;]*?\bfrom '([^']+)'|\bimport\('([^']+)'\)
 const paths = packedPaths();
 const program = paths.filter((path) => PROGRAM.test(path));
 
-test('a package has the compiled program, README, LICENSE and package.json', () => {
+test('a package has the compiled program, the systemd unit and the example configuration', () => {
   const others = paths.filter((path) => !PROGRAM.test(path));
-  assert.equal(others.sort(), ['LICENSE', 'README.md', 'package.json']);
+  assert.equal(others.sort(), [
+    'LICENSE',
+    'README.md',
+    'akamu.example.toml',
+    'deploy/akamu.service',
+    'package.json',
+  ]);
   assert.ok(program.includes('dist/server/main.js'), 'the command');
+  assert.ok(program.includes('dist/server/console/script/main.js'), 'the web console');
   assert.ok(program.includes('dist/sim/cli/main.js'), 'the simulator');
 });
 
@@ -63,7 +70,7 @@ test('the lock file tells npm not to compile better-sqlite3', () => {
 function packedPaths(): readonly string[] {
   const folder = mkdtempSync(join(tmpdir(), 'akamu-package-'));
   try {
-    for (const name of ['dist', 'README.md', 'LICENSE', 'akamu.example.toml']) {
+    for (const name of ['dist', 'deploy', 'README.md', 'LICENSE', 'akamu.example.toml']) {
       cpSync(join(ROOT, name), join(folder, name), { recursive: true });
     }
     for (const name of ['prod.toml', 'key.pem', 'dist/akamu.db', 'dist/server/notes.txt']) {
