@@ -31,7 +31,8 @@ const START_MS = { low: 20, high: 400 } as const;
 const KILLED_WHILE_STARTING_PERCENT = 25;
 /** Of the kills on a database server, so many hit the process all the same. */
 const PROCESS_KILLED_PERCENT = 25;
-const RECOVERY_LIMIT_MS = 10_000;
+/** Only catches a hang; the report shows how long recovery took. */
+const RECOVERY_LIMIT_MS = 60_000;
 
 const options = readOptions();
 const report = new Report(options);

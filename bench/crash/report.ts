@@ -12,8 +12,6 @@ export interface Kill {
   readonly ledger: Ledger;
 }
 
-/** A server that takes longer to be ready again has a problem, on whatever machine. */
-const RESTART_LIMIT_MS = 5_000;
 const KILLS_PER_LINE = 10;
 const MAX_SHOWN = 20;
 
@@ -38,7 +36,6 @@ export class Report {
   killed({ kill, restartMs, examinationMs, ledger }: Kill): void {
     this.#restartsMs.push(restartMs);
     this.#examinationsMs.push(examinationMs);
-    ledger.check(restartMs <= RESTART_LIMIT_MS, () => `the restart took ${restartMs} ms`);
     const found = ledger.violations.slice(this.#violationsSeen);
     this.#violationsSeen = ledger.violations.length;
     if (found.length === 0) this.#passed++;

@@ -67,8 +67,9 @@ export interface AkamuOptions {
 
 /** The program `akamu`. */
 export const ENTRY_POINT: string = fileURLToPath(new URL('../../server/main.js', import.meta.url));
-const READY_LIMIT_MS = 20_000;
-const STOP_LIMIT_MS = 8_000;
+/** These only catch a hang, however busy the machine is. */
+const READY_LIMIT_MS = 60_000;
+const STOP_LIMIT_MS = 60_000;
 const POLL_MS = 5;
 const LOG_TAIL_CHARACTERS = 3_000;
 

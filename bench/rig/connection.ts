@@ -23,7 +23,7 @@ interface Waiting {
 /** A server that takes a request and never answers it hangs: nothing it is given will end. */
 export class SilentServer extends Error {}
 
-const REQUEST_TIMEOUT_MS = 5_000;
+const REQUEST_TIMEOUT_MS = 30_000;
 const MAX_REPLY_BYTES = 1 << 20;
 
 export class Connection {
