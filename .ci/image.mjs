@@ -37,7 +37,8 @@ const INSTRUCTIONS = {
     const [, from, paths] = /^(?:--from=(\w+) )?(.*)$/.exec(text);
     const sources = words(paths);
     const target = sources.pop();
-    if (sources.length === 0 || sources.some((path) => path.startsWith('-'))) fail('unsupported form');
+    if (sources.length === 0 || sources.some((path) => path.startsWith('-')))
+      fail('unsupported form');
     if (sources.length > 1 && !target.endsWith('/')) fail('the target must end with a slash');
     const origin = from && (stages.find(({ name }) => name === from) ?? fail('unknown stage'));
     for (const path of sources) {
@@ -106,7 +107,9 @@ const CHECKS = {
     // The mariadb package depends on type definitions.
     const tools = Object.keys(devDependencies).filter((name) => !name.startsWith('@types/'));
     const paths = fs.readdirSync(root, { recursive: true });
-    const found = tools.filter((name) => paths.some((path) => path.endsWith(`node_modules/${name}`)));
+    const found = tools.filter((name) =>
+      paths.some((path) => path.endsWith(`node_modules/${name}`)),
+    );
     if (found.length > 0) fail(found.join(', '));
     return `${run(['du', '-sm', root]).split('\t')[0]} MB on top of the base image`;
   },
@@ -123,11 +126,15 @@ const CHECKS = {
     const healthCheck = inImage(image.healthCheck ?? fail('there is no HEALTHCHECK'));
     const start = inImage([...image.entrypoint, ...image.cmd]);
     const before = filesOutsideVolumes(image);
-    const output = run([join(clone, '.ci/certificate'), 'better-sqlite3', ...start], hostPath(image, '.'), {
-      ...process.env,
-      TMPDIR: scratch,
-      health_check: healthCheck.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' '),
-    });
+    const output = run(
+      [join(clone, '.ci/certificate'), 'better-sqlite3', ...start],
+      hostPath(image, '.'),
+      {
+        ...process.env,
+        TMPDIR: scratch,
+        health_check: healthCheck.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' '),
+      },
+    );
     const written = [...filesOutsideVolumes(image)].filter((file) => !before.has(file));
     if (written.length > 0) fail(`written outside the volume:\n${written.join('\n')}`);
     return /using SQLite.*/.exec(output)[0];
@@ -137,7 +144,8 @@ const CHECKS = {
 function createStage(name, major) {
   const root = fs.mkdtempSync(join(scratch, 'stage.'));
   const bin = join(root, 'usr/local/bin');
-  for (const path of [bin, join(root, 'root'), join(root, 'tmp')]) fs.mkdirSync(path, { recursive: true });
+  for (const path of [bin, join(root, 'root'), join(root, 'tmp')])
+    fs.mkdirSync(path, { recursive: true });
   const node = fs.realpathSync(join(work, 'nodes', major, 'node'));
   fs.symlinkSync(node, join(bin, 'node'));
   // Like the base image, use the npm that is bundled with this Node.js, if there is one.
@@ -167,7 +175,8 @@ function environment(stage) {
 /** A path in the build context. .dockerignore must be an allowlist of top-level names. */
 function contextPath(path) {
   const [first, ...rest] = linesOf(fs.readFileSync(join(clone, '.dockerignore'), 'utf8'));
-  if (first !== '*' || !rest.every((line) => /^![\w.-]+$/.test(line))) fail('unsupported .dockerignore');
+  if (first !== '*' || !rest.every((line) => /^![\w.-]+$/.test(line)))
+    fail('unsupported .dockerignore');
   if (!rest.includes(`!${path.split('/')[0]}`)) fail(`.dockerignore excludes ${path}`);
   return join(clone, path);
 }
@@ -199,7 +208,10 @@ function relocate(stage, command) {
 
 /** Without comments and blank lines, and with continuation lines joined. */
 function linesOf(text) {
-  const lines = text.replace(/^\s*#.*\n/gm, '').replace(/\\\n/g, '').split('\n');
+  const lines = text
+    .replace(/^\s*#.*\n/gm, '')
+    .replace(/\\\n/g, '')
+    .split('\n');
   return lines.map((line) => line.trim().replace(/\s+/g, ' ')).filter((line) => line !== '');
 }
 
@@ -217,7 +229,9 @@ function onlyWord(text) {
 }
 
 function execForm(text) {
-  return text.startsWith('[') ? JSON.parse(text).map(plainWord) : fail('the shell form is unsupported');
+  return text.startsWith('[')
+    ? JSON.parse(text).map(plainWord)
+    : fail('the shell form is unsupported');
 }
 
 function knownUser(name) {
@@ -225,14 +239,18 @@ function knownUser(name) {
 }
 
 function which(tool, ...preferred) {
-  const candidates = [...preferred, ...process.env.PATH.split(':')].map((folder) => join(folder, tool));
+  const candidates = [...preferred, ...process.env.PATH.split(':')].map((folder) =>
+    join(folder, tool),
+  );
   return candidates.find((path) => fs.existsSync(path)) ?? fail(`${tool} is not installed`);
 }
 
 function run([program, ...args], cwd = scratch, env = process.env) {
   const options = { cwd, env, encoding: 'utf8', maxBuffer: Infinity };
   const { status, error, stdout, stderr } = spawnSync(program, args, options);
-  return status === 0 ? stdout : fail(error?.message ?? `${stdout}${stderr}${program} exited with ${status}`);
+  return status === 0
+    ? stdout
+    : fail(error?.message ?? `${stdout}${stderr}${program} exited with ${status}`);
 }
 
 function fail(message) {
