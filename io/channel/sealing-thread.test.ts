@@ -1,7 +1,7 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { makeNodeKeys } from '../identity/node-keys.ts';
+import { cpuMsOf } from '../testing/cpu-time.ts';
 import { MOST_WAITING, SealingThread } from './sealing-thread.ts';
 
 const LIMITS = { skewToleranceMs: 1, maxAgeMs: 1, sealedOctets: 9_999, inflatedOctets: 9_999 };
@@ -31,15 +31,14 @@ test('a thread that is closed in the middle of its work ends without harm, and s
   const text = JSON.stringify(Array.from({ length: 20_000 }, (_, at) => `${at} of many`));
   for (let i = 0; i < 4; i++) {
     const thread = new SealingThread({ keys: KEYS, boot: 'A'.repeat(22), limits: LIMITS });
-    const beganMs = performance.now();
     assert.is(await outcomeOf(thread.run(['pack', text])), 'done');
-    const oneMs = performance.now() - beganMs;
-    const outcomes = Array.from({ length: 50 }, () => outcomeOf(thread.run(['pack', text])));
-    await sleep(3);
-    const startMs = performance.now();
-    await thread.close();
-    const mostMs = Math.max(1_000, 25 * oneMs);
-    assert.ok(performance.now() - startMs < mostMs, 'what has not begun is left');
+    const queue = (count: number): Promise<string>[] => {
+      return Array.from({ length: count }, () => outcomeOf(thread.run(['pack', text])));
+    };
+    const tenMs = await cpuMsOf(() => Promise.all(queue(10)));
+    const outcomes = queue(200);
+    const closingMs = await cpuMsOf(() => thread.close());
+    assert.ok(closingMs < 8 * tenMs, `what has not begun is left: ${closingMs}, ${tenMs} ms`);
     assert.match((await Promise.all(outcomes)).at(-1)!, /it was closed/);
   }
 });

@@ -2,6 +2,7 @@ import * as fc from 'fast-check';
 import { parse, stringify } from 'smol-toml';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { cpuMsOf } from '../testing/cpu-time.ts';
 import { isTable } from './check.ts';
 import { indexToml, MAX_DEPTH, type Path, type Span } from './locate.ts';
 
@@ -130,7 +131,7 @@ test('no text makes the scanner throw, and what the parser takes is located', ()
   assert.ok(valid.count > 100, `only ${valid.count} texts were valid`);
 });
 
-test('hostile texts of the largest size take well under a second each', () => {
+test('hostile texts of the largest size are not indexed in quadratic time', async () => {
   const size = 1 << 20;
   for (const unit of [
     '[',
@@ -147,9 +148,7 @@ test('hostile texts of the largest size take well under a second each', () => {
     'a=1\n',
     'a="',
   ]) {
-    const start = performance.now();
-    indexToml(unit.repeat(size / unit.length));
-    const tookMs = performance.now() - start;
+    const tookMs = await cpuMsOf(() => indexToml(unit.repeat(size / unit.length)));
     assert.ok(tookMs < 20_000, `${JSON.stringify(unit)} took ${tookMs} ms`);
   }
 });

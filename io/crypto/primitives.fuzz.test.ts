@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert';
 import type { Jwk } from '../../core/contract/primitives.ts';
 import { parseOuter, parsePayload, verifyJws } from '../../core/web/jws.ts';
 import { Problem, problem } from '../../core/web/problem.ts';
+import { cpuMsOf } from '../testing/cpu-time.ts';
 import { newKeyPair } from './key-pair.ts';
 import { createPrimitives } from './primitives.ts';
 
@@ -188,16 +189,15 @@ test('RFC 8555 §6.2: of 9,000 damaged requests each is a problem, or says what 
   }
 });
 
-test('a request of many levels, or of one long string, is refused in time linear in its length', () => {
-  const before = process.hrtime.bigint();
+test('a request of many levels, or of one long string, is refused in time linear in its length', async () => {
   for (const body of [
     '{"a":'.repeat(13_000),
     `{"a":"${'\\'.repeat(65_000)}`,
     `{"a":"${'\\"'.repeat(32_000)}"}`,
   ]) {
-    assert.instance(outcome(body), Problem);
+    const tookMs = await cpuMsOf(() => assert.instance(outcome(body), Problem), 5);
+    assert.ok(tookMs < 250, `${body.slice(0, 10)} took ${tookMs} ms`);
   }
-  assert.ok(Number(process.hrtime.bigint() - before) / 1e6 < 500);
 });
 
 test.run();

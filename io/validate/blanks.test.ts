@@ -2,20 +2,13 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { cpuMsOf } from '../testing/cpu-time.ts';
 import { trimBlanks } from './blanks.ts';
 import { parseIssueValue } from './issue-value.ts';
 import { readAnswer } from './mail-answer.ts';
 import { readMail } from './mail-message.ts';
 
 const MANY = 60_000;
-
-/** Time of this process alone, so that a busy machine changes nothing. */
-async function costOf(work: () => unknown, times: number): Promise<number> {
-  const before = process.cpuUsage();
-  for (let done = 0; done < times; done++) await work();
-  const { user, system } = process.cpuUsage(before);
-  return user + system;
-}
 
 /** A signed answer with this between its lines. */
 function answered(text: string): Promise<unknown> {
@@ -43,9 +36,11 @@ test('no text takes as long as 500 others of its length', async () => {
     ['=', answered],
   ];
   for (const [index, [filling, read]] of readers.entries()) {
-    const usual = await costOf(() => read('a'.repeat(MANY)), 500);
-    const odd = await costOf(() => read(filling.repeat(MANY)), 1);
-    assert.ok(odd < usual, `${index}: ${odd} µs, and ${usual} for 500 others`);
+    const usualMs = await cpuMsOf(async () => {
+      for (let count = 0; count < 500; count++) await read('a'.repeat(MANY));
+    });
+    const oddMs = await cpuMsOf(() => read(filling.repeat(MANY)), 5);
+    assert.ok(oddMs < usualMs, `${index}: ${oddMs} ms, and ${usualMs} ms for 500 others`);
   }
 });
 

@@ -2,6 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { cpuMsOf } from '../testing/cpu-time.ts';
 import { messageIdOf } from './email-reply-00.ts';
 import { type AnswerReading, type Judge, readAnswer } from './mail-answer.ts';
 
@@ -220,12 +221,13 @@ test('no size, depth or number makes an answer expensive', async () => {
     '\n'.repeat(900_000),
     'not a mail',
   ];
-  const started = performance.now();
-  for (const text of long) {
-    const answer = await read(text);
-    assert.is((answer.ok && answer.value.response) || undefined, undefined);
-  }
-  assert.ok(performance.now() - started < 20_000, 'nothing grows with the square of its length');
+  const tookMs = await cpuMsOf(async () => {
+    for (const text of long) {
+      const answer = await read(text);
+      assert.is((answer.ok && answer.value.response) || undefined, undefined);
+    }
+  });
+  assert.ok(tookMs < 20_000, 'nothing grows with the square of its length');
 });
 
 test.run();

@@ -5,6 +5,7 @@ import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { cpuMsOf } from '../../io/testing/cpu-time.ts';
 import type { OcspAnswer } from '../node/ocsp.ts';
 import type { OcspFailure } from '../x509/ocsp-response.ts';
 import { isOcspPost, withOcsp } from './ocsp.ts';
@@ -98,11 +99,12 @@ test('RFC 5019 §6.2: caches may keep an answer for minutes, and ask whether it 
   assert.is(headers['expires'], new Date(fresh.nextUpdateMs).toUTCString());
   const again = { 'If-None-Match': headers['etag'] };
   assert.is((await send('GET', '/ca/ocsp/MEow', undefined, again)).status, 304);
-  answer = () => ({ der: DER, fresh: { ...fresh, nextUpdateMs: Date.now() + 10_500 } });
-  assert.match(
-    (await send('GET', '/ca/ocsp/MEow')).headers['cache-control'] as string,
-    /^max-age=10,/,
-  );
+  const nextUpdateMs = Date.now() + 100_500;
+  answer = () => ({ der: DER, fresh: { ...fresh, nextUpdateMs } });
+  const directives = (await send('GET', '/ca/ocsp/MEow')).headers['cache-control'] as string;
+  const leftSecs = Math.floor((nextUpdateMs - Date.now()) / 1000);
+  const maxAge = Number(/^max-age=(\d+),/.exec(directives)?.[1]);
+  assert.ok(maxAge >= leftSecs && maxAge <= 100, directives);
 });
 
 test('RFC 5019 §6.2: only an answer that nobody has signed says no-store', async () => {
@@ -118,16 +120,15 @@ test('RFC 5019 §6.2: only an answer that nobody has signed says no-store', asyn
 test('RFC 9110 §13.1.2: of several tags one counts, and blanks in them cost no more than letters', async () => {
   answer = () => ({ der: DER, fresh: { thisUpdateMs: 0, nextUpdateMs: Date.now() + HOUR_MS } });
   const { etag } = (await send('GET', '/ca/ocsp/MEow')).headers;
-  const costOf = async (filling: string, times: number): Promise<number> => {
-    const before = process.cpuUsage();
+  const ask = async (filling: string, times: number): Promise<void> => {
     const known = { 'If-None-Match': `"a${filling.repeat(12_000)}b" , W/${etag}` };
     for (let asks = 0; asks < times; asks++) {
       assert.is((await send('GET', '/ca/ocsp/MEow', undefined, known)).status, 304);
     }
-    return process.cpuUsage(before).user;
   };
-  const usual = await costOf('x', 100);
-  assert.ok((await costOf(' ', 5)) < usual);
+  const usualMs = await cpuMsOf(() => ask('x', 100));
+  const blanksMs = await cpuMsOf(() => ask(' ', 5), 5);
+  assert.ok(blanksMs < usualMs, `${blanksMs} ms for 5 requests, ${usualMs} ms for 100 others`);
 });
 
 test('a failure is an OCSP answer too, and one of ours is in the log', async () => {
