@@ -166,11 +166,16 @@ test('RFC 8659 §4.1: the critical flag is the highest bit', async () => {
 
 test('a lookup that fails at any height refuses', async () => {
   world.dns.set('www.broken.test', 'A', ['127.0.0.1']);
-  for (const how of ['SERVFAIL', 'REFUSED', 'NOTIMP', 'silent'] as const) {
+  const detail = /looking up CAA for (www\.)?broken\.test/;
+  for (const how of ['SERVFAIL', 'REFUSED', 'NOTIMP'] as const) {
     world.dns.misbehave('broken.test', how, 'CAA');
-    const result = await right('www.broken.test', {}, how === 'silent' ? SHORT : {});
-    expectFailure(result, 'dns', /looking up CAA for (www\.)?broken\.test/);
+    expectFailure(await right('www.broken.test'), 'dns', detail);
   }
+  world.dns.misbehave('broken.test', 'silent', 'CAA');
+  assert.not.ok((await right('www.broken.test', {}, SHORT)).ok);
+  // The challenge itself may run out of so short a time, so the reason is checked without it.
+  const question = { ...QUESTION, identifier: { type: 'dns', value: 'www.broken.test' } } as const;
+  expectFailure(await world.validator({ limits: SHORT }).permit([question]), 'dns', detail);
 });
 
 test('CAA is not asked without identities, nor for IP addresses', async () => {

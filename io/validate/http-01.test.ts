@@ -1,19 +1,23 @@
 // http-01 against servers that are wrong in every way we know of, and then against right ones.
 
+import { once } from 'node:events';
 import { createServer } from 'node:http';
 import * as net from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { freeStablePort } from '../../bench/rig/ports.ts';
 import { parseNetwork } from '../../core/contract/ip-network.ts';
 import type { ValidationResult } from '../../core/contract/validation.ts';
+import { withHeldTimeouts } from '../testing/timeouts.ts';
 import {
+  ATTEMPT_MS,
   CHALLENGE_PATH,
   ChallengeWorld,
   expectFailure,
   type Handler,
   KEY_AUTHORIZATION,
-  SHORT,
 } from './testing/challenge-world.ts';
 import type { ValidatorOptions } from './validator.ts';
 
@@ -109,38 +113,36 @@ test('a key authorization followed by more white space than the limit is refused
   expectFailure(result, 'incorrectResponse', /more than 4096 octets/);
 });
 
-test('a server that drips one octet at a time is given up after the attempt time', async () => {
-  const drips = new Set<NodeJS.Timeout>();
-  const started = performance.now();
-  const result = await run(
-    (request, response) => {
-      const drip = setInterval(() => response.write('x'), 20);
-      drips.add(drip);
-      request.socket.on('close', () => clearInterval(drip));
-    },
-    { limits: SHORT },
-  );
-  for (const drip of drips) clearInterval(drip);
-  expectFailure(result, 'connection', /gave up after \d+ ms while waiting for the answer/);
-  assert.ok(performance.now() - started < 10_000);
-});
+test('a server that drips one octet at a time is given up after the attempt time', () =>
+  withHeldTimeouts(async (findTimeout) => {
+    const server = createServer();
+    const httpPort = await world.listen(server);
+    const result = world.validator({ httpPort }).validate(world.request('http-01', 'good.test'));
+    const [, response] = await once(server, 'request');
+    const expire = await findTimeout(ATTEMPT_MS);
+    for (let drips = 0; drips < 5; drips++) {
+      response.write('x');
+      await sleep(10);
+    }
+    // Throws if the drips have restarted the timeout.
+    expire();
+    expectFailure(await result, 'connection', /gave up after \d+ ms while waiting for the answer/);
+  }));
 
-test('a server that accepts and says nothing is given up', async () => {
-  const httpPort = await world.listen(net.createServer(() => undefined));
-  const result = await world
-    .validator({ httpPort, limits: SHORT })
-    .validate(world.request('http-01', 'good.test'));
-  expectFailure(
-    result,
-    'connection',
-    /gave up after .* waiting for the answer of http:\/\/good\.test/,
-  );
-});
+test('a server that accepts and says nothing is given up', () =>
+  withHeldTimeouts(async (findTimeout) => {
+    const server = net.createServer();
+    const httpPort = await world.listen(server);
+    const result = world.validator({ httpPort }).validate(world.request('http-01', 'good.test'));
+    const [socket] = await once(server, 'connection');
+    await once(socket, 'data');
+    (await findTimeout(ATTEMPT_MS))();
+    const detail = /gave up after .* waiting for the answer of http:\/\/good\.test/;
+    expectFailure(await result, 'connection', detail);
+  }));
 
 test('a refused connection names the address', async () => {
-  const server = net.createServer();
-  const httpPort = await world.listen(server);
-  await new Promise((resolve) => server.close(resolve));
+  const httpPort = await freeStablePort();
   const result = await world
     .validator({ httpPort })
     .validate(world.request('http-01', 'good.test'));
@@ -167,14 +169,21 @@ test('an address that does not answer costs one connection wait, then the next h
   await new Promise((resolve) => blocked.once('message', resolve));
   const fill = Array.from({ length: 4 }, () => net.connect(world.httpPort, '127.0.0.5'));
   for (const socket of fill) socket.on('error', () => undefined);
+  await once(fill[0]!, 'connect');
   world.dns.set('hung.test', 'A', ['127.0.0.5']);
-  const limits = { connectMs: 60 };
-  const hung = await run(right, { limits }, 'hung.test');
+  const limits = { connectMs: 7_000 };
+  const timeOutFirstAddress = (name: string): Promise<ValidationResult> =>
+    withHeldTimeouts(async (findTimeout) => {
+      const result = run(right, { limits }, name);
+      (await findTimeout(limits.connectMs))();
+      return await result;
+    });
+  const hung = await timeOutFirstAddress('hung.test');
   world.dns.set('half.test', 'A', ['127.0.0.5', '127.0.0.1']);
-  const half = await run(right, { limits }, 'half.test');
+  const half = await timeOutFirstAddress('half.test');
   for (const socket of fill) socket.destroy();
   await blocked.terminate();
-  expectFailure(hung, 'connection', /127\.0\.0\.5:\d+: no answer within 60 ms/);
+  expectFailure(hung, 'connection', /127\.0\.0\.5:\d+: no answer within 7000 ms/);
   assert.equal(half, { ok: true });
 });
 

@@ -15,7 +15,7 @@ import {
   expectFailure,
   type Handler,
   KEY_AUTHORIZATION,
-  SHORT,
+  ONCE,
 } from './testing/challenge-world.ts';
 import type { ValidatorOptions } from './validator.ts';
 
@@ -96,7 +96,7 @@ test('redirects elsewhere than to http and https on the configured ports are ref
 /** Runs the probe with a policy for which 127.0.0.1 is the public internet. */
 async function runAmongPublic(handler: Handler, allowed = ['127.0.0.1']): Promise<string> {
   world.handler = handler;
-  const limits = validationLimits(SHORT);
+  const limits = validationLimits(ONCE);
   const resolver = createResolver({ dnsServers: [world.dnsAddress], limits });
   const policy = (address: string): Refusal | undefined =>
     allowed.includes(address) ? undefined : refusalOf(address, false);

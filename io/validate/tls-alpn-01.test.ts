@@ -1,20 +1,23 @@
 // tls-alpn-01 (RFC 8737, RFC 8738 §6) against TLS servers with wrong and right certificates.
 
+import { once } from 'node:events';
 import * as net from 'node:net';
 import * as tls from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { freeStablePort } from '../../bench/rig/ports.ts';
 import type { Identifier } from '../../core/contract/identifier.ts';
 import type { ValidationResult } from '../../core/contract/validation.ts';
+import { withHeldTimeouts } from '../testing/timeouts.ts';
 import {
   type ChallengeCertificateOptions,
   makeChallengeCertificate,
 } from './testing/certificate.ts';
 import {
+  ATTEMPT_MS,
   ChallengeWorld,
   expectFailure,
   KEY_AUTHORIZATION,
-  SHORT,
 } from './testing/challenge-world.ts';
 import { serverNameOf } from './tls-alpn-01.ts';
 
@@ -64,19 +67,18 @@ test('RFC 8737 §3: a server that knows other protocols only fails in the handsh
   expectFailure(await run({}, { protocols: ['h2', 'http/1.1'] }), 'tls', /no application protocol/);
 });
 
-test('a server that does not speak TLS, or closes, or is silent, is a tls failure', async () => {
+test('a server that does not speak TLS, or closes, is a tls failure', async () => {
   const answers: readonly (readonly [(socket: net.Socket) => unknown, RegExp])[] = [
     [
       (socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'),
       /TLS handshake with 127\.0\.0\.1:\d+: "/,
     ],
     [(socket) => socket.end(), /TLS handshake/],
-    [() => undefined, /gave up after \d+ ms while waiting for the TLS handshake/],
   ];
   for (const [answer, detail] of answers) {
     const server = net.createServer((socket) => void socket.once('data', () => answer(socket)));
     const tlsAlpnPort = await world.listen(server);
-    const validator = world.validator({ tlsAlpnPort, limits: SHORT });
+    const validator = world.validator({ tlsAlpnPort });
     expectFailure(
       await validator.validate(world.request('tls-alpn-01', 'good.test')),
       'tls',
@@ -85,10 +87,19 @@ test('a server that does not speak TLS, or closes, or is silent, is a tls failur
   }
 });
 
+test('a server that stays silent is a tls failure', () =>
+  withHeldTimeouts(async (findTimeout) => {
+    const server = net.createServer();
+    const validator = world.validator({ tlsAlpnPort: await world.listen(server) });
+    const result = validator.validate(world.request('tls-alpn-01', 'good.test'));
+    const [socket] = await once(server, 'connection');
+    await once(socket, 'data');
+    (await findTimeout(ATTEMPT_MS))();
+    expectFailure(await result, 'tls', /gave up after \d+ ms while waiting for the TLS handshake/);
+  }));
+
 test('a closed port is a connection failure', async () => {
-  const server = net.createServer();
-  const tlsAlpnPort = await world.listen(server);
-  await new Promise((resolve) => server.close(resolve));
+  const tlsAlpnPort = await freeStablePort();
   const validator = world.validator({ tlsAlpnPort });
   const result = await validator.validate(world.request('tls-alpn-01', 'good.test'));
   expectFailure(result, 'connection', /connection refused/);

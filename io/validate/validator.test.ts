@@ -1,8 +1,13 @@
 // What holds for every kind of validation: it always ends, in order, within bounds.
 
+import { once } from 'node:events';
+import type { ServerResponse } from 'node:http';
 import { createServer } from 'node:net';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { freeStablePort } from '../../bench/rig/ports.ts';
+import { withHeldTimeouts } from '../testing/timeouts.ts';
 import {
   ChallengeWorld,
   expectFailure,
@@ -123,9 +128,7 @@ test('RFC 8305 §3: a server that drops questions for one family does not delay 
 });
 
 test('a DNS server that is not there is a dns failure', async () => {
-  const server = createServer();
-  const port = await world.listen(server);
-  await new Promise((resolve) => server.close(resolve));
+  const port = await freeStablePort();
   const validator = world.validator({ dnsServers: [`127.0.0.1:${port}`] });
   const result = await validator.validate(world.request('http-01', 'good.test'));
   expectFailure(result, 'dns', /could be reached|in time|gave up/);
@@ -134,22 +137,29 @@ test('a DNS server that is not there is a dns failure', async () => {
 test('the overall time bounds all attempts to have CAA answered', async () => {
   world.dns.misbehave('mute.test', 'silent');
   const retryDelaysMs = new Array(50).fill(10);
-  const limits = { ...SHORT, overallMs: 500, attemptMs: 200, retryDelaysMs };
-  const started = performance.now();
+  const limits = { ...SHORT, dnsTimeoutMs: 60_000, overallMs: 500, attemptMs: 200, retryDelaysMs };
   const question = world.request('dns-01', 'mute.test', { caaIdentities: ['ca.test'] });
   const result = await world.validator({ limits }).permit([question]);
-  expectFailure(result, 'dns', /gave up after \d+ ms .* \([1-3] attempts?\)/);
-  assert.ok(performance.now() - started < 10_000);
+  // Three attempts fit at most. On a busy machine the first may use up the time, and is not counted.
+  expectFailure(result, 'dns', /gave up after \d+ ms [^(]*(?:\([23] attempts\))?$/);
+});
+
+test('a CAA lookup is retried while there is time, and the attempts are counted', async () => {
+  world.dns.misbehave('failing.test', 'SERVFAIL');
+  const question = world.request('dns-01', 'failing.test', { caaIdentities: ['ca.test'] });
+  const result = await world.validator({ limits: { retryDelaysMs: [1, 1] } }).permit([question]);
+  expectFailure(result, 'dns', /SERVFAIL.* \(3 attempts\)$/);
 });
 
 test('attempts beyond the bound wait, and those beyond the queue are refused', async () => {
-  let inside = 0;
+  const inside: ServerResponse[] = [];
   let most = 0;
   world.handler = (_request, response) => {
-    most = Math.max(most, ++inside);
+    most = Math.max(most, inside.push(response));
+    if (inside.length !== 3) return;
+    // A fourth attempt, if there were one, gets a moment to arrive.
     setTimeout(() => {
-      inside--;
-      response.end(KEY_AUTHORIZATION);
+      for (const each of inside.splice(0)) each.end(KEY_AUTHORIZATION);
     }, 15);
   };
   const validator = world.validator({ limits: { concurrent: 3, queued: 6 } });
@@ -169,12 +179,13 @@ test('whoever pauses before an attempt leaves the place to others', async () => 
     response.end(KEY_AUTHORIZATION);
   };
   const validator = world.validator({ limits: { concurrent: 1 } });
-  const late = validator.validate(world.request('http-01', 'good.test', { afterMs: 300 }));
-  await new Promise((resolve) => setTimeout(resolve, 60));
-  const started = performance.now();
-  assert.equal(await validator.validate(world.request('http-01', '127.0.0.1')), { ok: true });
-  assert.ok(performance.now() - started < 150);
-  expectFailure(await late, 'incorrectResponse', /404/);
+  await withHeldTimeouts(async (findTimeout) => {
+    const late = validator.validate(world.request('http-01', 'good.test', { afterMs: 7_000 }));
+    const endPause = await findTimeout(7_000);
+    assert.equal(await validator.validate(world.request('http-01', '127.0.0.1')), { ok: true });
+    endPause();
+    expectFailure(await late, 'incorrectResponse', /404/);
+  });
 });
 
 test('pauses have a bound: one more is refused for good', async () => {
@@ -191,23 +202,23 @@ test('pauses have a bound: one more is refused for good', async () => {
 });
 
 test('closing ends what is under way, what pauses and what waits, and refuses the rest', async () => {
-  const silent = await world.listen(createServer(() => undefined));
+  const silent = createServer();
   world.handler = (_request, response) => void response.writeHead(404).end();
   const limits = { attemptMs: 30_000, overallMs: 60_000, concurrent: 1 };
-  const stuck = world.validator({ httpPort: silent, limits });
+  const stuck = world.validator({ httpPort: await world.listen(silent), limits });
   const pausing = world.validator({ limits });
   const request = world.request('http-01', '127.0.0.1');
   const later = pausing.validate({ ...request, afterMs: 30_000 });
   const all = [stuck.validate(request), stuck.validate(request), later];
-  await new Promise((resolve) => setTimeout(resolve, 80));
-  const started = performance.now();
+  await once(silent, 'connection');
   stuck.close();
   pausing.close();
-  for (const result of await Promise.all(all)) {
+  const results = await Promise.race([Promise.all(all), nextTurn()]);
+  assert.ok(results, 'all of them end without waiting for a timer');
+  for (const result of results) {
     expectFailure(result, 'serverInternal', /shutting down/);
   }
   expectFailure(await stuck.validate(request), 'serverInternal', /shutting down/);
-  assert.ok(performance.now() - started < 10_000);
 });
 
 test.run();

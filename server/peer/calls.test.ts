@@ -8,6 +8,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Relayed } from '../../core/contract/effect.ts';
 import type { Unanswered } from '../../core/contract/input.ts';
+import { LIMITS } from '../../core/contract/limits.ts';
 import type { Json } from '../../core/lib/json.ts';
 import {
   BOOT_HEADER,
@@ -21,6 +22,7 @@ import { ChannelRefusal, REFUSALS } from '../../io/channel/refusal.ts';
 import { makeNodeKeys } from '../../io/identity/node-keys.ts';
 import { createLog } from '../../io/log.ts';
 import { createMetrics } from '../../io/metrics.ts';
+import { type FindTimeout, withHeldTimeouts } from '../../io/testing/timeouts.ts';
 import { until } from '../testing/member.ts';
 import { Calls } from './calls.ts';
 import { Notices } from './notices.ts';
@@ -74,10 +76,19 @@ interface Caller {
   /** The peer seems to have started anew. */
   readonly doubt: () => void;
   readonly lines: readonly string[];
+  /** Calls time out only when the test says so. */
+  readonly findTimeout: FindTimeout;
 }
 
 /** Runs when they have met. */
-async function withPeer(run: (caller: Caller) => Promise<void>): Promise<void> {
+function withPeer(run: (caller: Caller) => Promise<void>): Promise<void> {
+  return withHeldTimeouts((findTimeout) => meetAndRun(run, findTimeout));
+}
+
+async function meetAndRun(
+  run: (caller: Caller) => Promise<void>,
+  findTimeout: FindTimeout,
+): Promise<void> {
   const clusterSecret = new Uint8Array(randomBytes(32));
   const tolerance = { skewToleranceMs: 30_000, maxAgeMs: 30_000 };
   const limits = { ...tolerance, sealedOctets: 16_000_000, inflatedOctets: 64_000_000 };
@@ -121,7 +132,16 @@ async function withPeer(run: (caller: Caller) => Promise<void>): Promise<void> {
     assert.is(await ask(true), 'fast');
     assert.is(await ask(false), 'sealed', 'its turn');
     peer.posts.length = 0;
-    await run({ peer, brief: () => ask(true), redeem, relay, insteadOf, doubt, lines });
+    await run({
+      peer,
+      brief: () => ask(true),
+      redeem,
+      relay,
+      insteadOf,
+      doubt,
+      lines,
+      findTimeout,
+    });
   } finally {
     calls.close();
     server.closeAllConnections();
@@ -148,10 +168,22 @@ function serverOf(peer: Peer): ReturnType<typeof createServer> {
       outgoing.writeHead(status, who).end(message);
     }
   });
+  // Otherwise the client sets a keep-alive timer as long as the timeout of a fast call.
+  server.keepAliveTimeout = 0;
   return server;
 }
 
 const { sync, fast } = GOSSIP_PATHS;
+
+/** Makes the peer ignore fast calls; resolves when one has arrived. */
+function ignoreFastCalls(peer: Peer): Promise<void> {
+  return new Promise((arrived) => {
+    peer.onFast = () => {
+      arrived();
+      return new Promise(() => {});
+    };
+  });
+}
 
 test('an ask whose connection is cut is sealed, and counted', async () => {
   await withPeer(async ({ peer, brief, insteadOf }) => {
@@ -164,12 +196,13 @@ test('an ask whose connection is cut is sealed, and counted', async () => {
 });
 
 test('an ask that stays unanswered is sealed in time', async () => {
-  await withPeer(async ({ peer, brief }) => {
-    peer.onFast = () => new Promise(() => {});
-    const startMs = performance.now();
-    assert.is(await brief(), 'sealed');
-    const tookMs = performance.now() - startMs;
-    assert.ok(tookMs < sync.timeoutMs, `${tookMs} ms`);
+  await withPeer(async ({ peer, brief, findTimeout }) => {
+    const arrived = ignoreFastCalls(peer);
+    const answer = brief();
+    await arrived;
+    (await findTimeout(fast.timeoutMs))();
+    assert.is(await answer, 'sealed');
+    assert.ok(fast.timeoutMs < sync.timeoutMs);
   });
 });
 
@@ -282,12 +315,12 @@ test('a request that a peer may have taken before it started anew is not made ag
 });
 
 test('a request that is not answered costs a client no more than its node has for it', async () => {
-  await withPeer(async ({ peer, relay }) => {
-    peer.onFast = () => new Promise(() => {});
-    const startMs = performance.now();
-    assert.is(await relay(), 'lost');
-    const tookMs = performance.now() - startMs;
-    assert.ok(tookMs > 4_000 && tookMs < 9_500, `${tookMs} ms`);
+  await withPeer(async ({ peer, relay, findTimeout }) => {
+    const arrived = ignoreFastCalls(peer);
+    const outcome = relay();
+    await arrived;
+    (await findTimeout(LIMITS.relayedMs + 1, LIMITS.relayMs))();
+    assert.is(await outcome, 'lost');
   });
 });
 

@@ -13,6 +13,7 @@ import type { Answered } from '../../io/driver/driver.ts';
 import { makeNodeKeys } from '../../io/identity/node-keys.ts';
 import { createLog } from '../../io/log.ts';
 import { createMetrics } from '../../io/metrics.ts';
+import { withHeldTimeouts } from '../../io/testing/timeouts.ts';
 import { createServer, send } from '../http/http.ts';
 import { until } from '../testing/member.ts';
 import { Endpoints, type PeerSide } from './endpoints.ts';
@@ -139,8 +140,15 @@ test('a node whose clock is wrong takes no requests of others', async () => {
 
 test('nobody waits for an answer once the other node hangs up', async () => {
   await withNode(async (core, relay) => {
-    core.answer = () => {};
-    const outcome = await relay(100).catch((error: Error) => error.message);
+    const arrived = new Promise((resolve) => {
+      core.answer = resolve;
+    });
+    const outcome = await withHeldTimeouts(async (findTimeout) => {
+      const relayed = relay(1_000).catch((error: Error) => error.message);
+      await arrived;
+      (await findTimeout(1_000))();
+      return await relayed;
+    });
     assert.is(outcome, 'no answer within 1 s');
     await until(
       () => core.abandoned === 1,

@@ -21,17 +21,19 @@ export const CHALLENGE_PATH: string = `/.well-known/acme-challenge/${TOKEN}`;
 
 export type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 
+export const ATTEMPT_MS = 20_000;
+
 /** No retries, so that a failure is told at once; times that hold on a busy machine. */
-const ONCE: Partial<ValidationLimits> = {
+export const ONCE: Partial<ValidationLimits> = {
   overallMs: 30_000,
-  attemptMs: 20_000,
+  attemptMs: ATTEMPT_MS,
   connectMs: 10_000,
   dnsTimeoutMs: 10_000,
   dnsTries: 1,
   retryDelaysMs: [],
 };
 
-/** For who never answers. */
+/** Only for a test whose very first step gets no answer: any step may take longer than this. */
 export const SHORT: Partial<ValidationLimits> = {
   overallMs: 2_000,
   attemptMs: 400,

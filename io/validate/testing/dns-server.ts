@@ -4,6 +4,7 @@
 
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { createServer, type Server, type Socket } from 'node:net';
+import { freeStablePort } from '../../../bench/rig/ports.ts';
 import {
   type DnsAnswer,
   type DnsQuestion,
@@ -43,9 +44,9 @@ export class DnsServer {
   /** Starts on a free port of 127.0.0.1; `address:port`, as a resolver wants it. */
   async listen(): Promise<string> {
     const tcp = createServer((socket) => this.#serve(socket));
-    await new Promise<void>((resolve) => tcp.listen(0, '127.0.0.1', resolve));
-    const address = tcp.address();
-    if (address === null || typeof address === 'string') throw new Error('no TCP port');
+    // The UDP twin of an ephemeral TCP port may be in use by any resolver.
+    const port = await freeStablePort();
+    await new Promise<void>((resolve) => tcp.listen(port, '127.0.0.1', resolve));
     const udp = createSocket('udp4');
     udp.on('message', (message, from) => {
       const answer = this.#answer(message, UDP_OCTETS);
@@ -53,11 +54,11 @@ export class DnsServer {
     });
     await new Promise<void>((resolve, reject) => {
       udp.once('error', reject);
-      udp.bind(address.port, '127.0.0.1', resolve);
+      udp.bind(port, '127.0.0.1', resolve);
     });
     this.#tcp = tcp;
     this.#udp = udp;
-    return `127.0.0.1:${address.port}`;
+    return `127.0.0.1:${port}`;
   }
 
   /** Replaces all records of one type at `name`. */
