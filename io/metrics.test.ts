@@ -94,16 +94,21 @@ test('the process is sampled at each scrape', () => {
 });
 
 test('the longest delay of the event loop is seen once', async () => {
-  const sample = processSampler();
-  await new Promise((resolve) => setTimeout(resolve, 60));
-  sample();
-  const until = performance.now() + 200;
-  while (performance.now() < until);
-  await new Promise((resolve) => setTimeout(resolve, 60));
-  assert.ok(sample().akamu_event_loop_lag_max_seconds > 0.1);
-  await new Promise((resolve) => setTimeout(resolve, 60));
-  assert.ok(sample().akamu_event_loop_lag_max_seconds < 0.1);
-  assert.ok(sample().process_resident_memory_bytes > 1e6);
+  let nowMs = performance.now();
+  Object.defineProperty(performance, 'now', { configurable: true, value: () => nowMs });
+  try {
+    const sample = processSampler();
+    // Timers fire in order, so the sampler's shorter interval always ticks before this ends.
+    const tick = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 60));
+    nowMs += 200;
+    await tick();
+    assert.ok(sample().akamu_event_loop_lag_max_seconds > 0.1);
+    await tick();
+    assert.ok(sample().akamu_event_loop_lag_max_seconds < 0.1);
+    assert.ok(sample().process_resident_memory_bytes > 1e6);
+  } finally {
+    delete (performance as { now?: unknown }).now;
+  }
 });
 
 test.run();

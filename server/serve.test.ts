@@ -70,7 +70,8 @@ async function withServer(
 function exitOf(child: ChildProcess): Promise<number | string | null> {
   return new Promise((resolve) => {
     const timer = setTimeout(() => resolve('it goes on'), LIMIT_MS);
-    child.once('exit', (code, signal) => {
+    // After `exit` the end of its log may still be in the pipe.
+    child.once('close', (code, signal) => {
       clearTimeout(timer);
       resolve(code ?? signal);
     });
@@ -154,7 +155,13 @@ test('a server without file descriptors says so, and makes room for new clients'
     }
     await until(() => log().includes('no file descriptors are left'), log);
     assert.match(log(), /ERROR node: no file descriptors are left: .* fix="raise LimitNOFILE /);
-    assert.is((await fetch(`http://127.0.0.1:${port}/healthz`)).status, 200);
+    // Connections that were not idle yet are closed at the next check.
+    const isServed = (): Promise<boolean> =>
+      fetch(`http://127.0.0.1:${port}/healthz`).then(
+        ({ status }) => status === 200,
+        () => false,
+      );
+    await until(isServed, log);
   };
   const through = ['sh', '-c', `ulimit -n ${DESCRIPTORS}; exec "$0" "$@"`];
   await withServer('127.0.0.1:0', end, ADMIN, through);

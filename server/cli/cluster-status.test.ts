@@ -125,13 +125,18 @@ test('a cluster is watched while a node joins it, and while one is removed', asy
       async () => isHealthy(await statusOf(b)),
       () => `it never got well:\n${b.lines.join('\n')}`,
     );
-    const shown = await akamu(b.port, ['cluster', 'status']);
+    const peerRow = new RegExp(`\n${a.node} +${a.url}\n +yes .* [-+]?[01] s +(equal|unknown)\n`);
+    let shown!: CommandRun;
+    // A delayed response looks like clock skew until the next one arrives.
+    await until(
+      async () => {
+        shown = await akamu(b.port, ['cluster', 'status']);
+        return peerRow.test(shown.out);
+      },
+      () => shown.out,
+    );
     assert.is(shown.code, 0);
     assert.match(shown.out, new RegExp(`^this node +${b.node} at ${b.url}\n`));
-    assert.match(
-      shown.out,
-      new RegExp(`\n${a.node} +${a.url}\n +yes .* [-+]?[01] s +(equal|unknown)\n`),
-    );
 
     let pages = 0;
     const watched = await akamu(b.port, ['cluster', 'status', '--watch'], () => {

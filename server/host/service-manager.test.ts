@@ -45,7 +45,7 @@ function start(
     text += chunk.toString();
   });
   const exit = new Promise((resolve) => {
-    child.once('exit', (code, signal) => resolve(signal ?? code));
+    child.once('close', (code, signal) => resolve(signal ?? code));
   });
   return { child, log: () => text, exit };
 }

@@ -27,6 +27,9 @@ function openssl(...parameters: readonly string[]): string {
   return `${stderr}${stdout}`;
 }
 
+/** Fixed, because a response changes every twelve hours. */
+const NOW_MS = Date.now();
+
 /** A CA as each node opens it: the files are the same. */
 function opened(id: string, keyType: CaKeyType = 'ec:P-256', daysAgo = 30): OpenedCa {
   const [keyFile, certFile] = [path(`${id}/key.pem`), path(`${id}/ca.pem`)];
@@ -59,7 +62,7 @@ function responses(
     authorities: new Map(cas.map((ca) => [ca.id, ca])),
     validityMs: () => DAY_MS,
     rootKeyFile: () => undefined,
-    nowMs: Date.now,
+    nowMs: () => NOW_MS,
     answer: ({ target }, answered) => {
       const content = known.get(target.split('/').at(-1)!) ?? 404;
       const status = typeof content === 'number' ? content : 200;

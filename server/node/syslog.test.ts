@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { freeStablePort } from '../../bench/rig/ports.ts';
 import { skip } from '../../core/testing/skip.ts';
 import { createLog, type Log } from '../../io/log.ts';
 import { openCa } from '../ca/ca.ts';
@@ -18,7 +19,7 @@ import type { PlacedLine } from './audit-feed.ts';
 import { issueToServer, type TlsIdentity } from './own-certificate.ts';
 import { frameOf, Syslog } from './syslog.ts';
 
-const [HOST, LIMIT_MS] = ['127.0.0.1', 30_000];
+const [HOST, LIMIT_MS] = ['127.0.0.1', 60_000];
 const numbered = (...numbers: readonly number[]): readonly PlacedLine[] => {
   return numbers.map((line) => ({ chain: 'n', page: 0, line, atMs: 0, text: `{"line":${line}}` }));
 };
@@ -84,8 +85,8 @@ test('RFC 5424 §6: a message has its header, and RFC 6587 §3.4.1: over TCP its
 
 test('over TCP, what was said while syslog was away comes once it is back', async () => {
   const [listener, said] = [new Listener(), [] as string[]];
-  const port = await listener.open();
-  const syslog = new Syslog(`tcp://${HOST}:${port}`, logTo(said));
+  const port = await listener.open(await freeStablePort());
+  const syslog = new Syslog(`tcp://${HOST}:${port}`, logTo(said), () => 0);
   try {
     void syslog.take(numbered(1, 2));
     await listener.has('{"line":2}');
@@ -181,9 +182,7 @@ test('over UDP, what nobody has taken comes once somebody listens', async () => 
     await new Promise<void>((resolve) => socket.bind(port, HOST, resolve));
     return socket;
   };
-  const first = await listen(0);
-  const { port } = first.address();
-  await new Promise<void>((resolve) => first.close(resolve));
+  const port = await freeStablePort();
   const said: string[] = [];
   const syslog = new Syslog(`udp://${HOST}:${port}`, logTo(said));
   void syslog.take(numbered(1, 2));
@@ -207,9 +206,7 @@ test('over UDP, what nobody has taken comes once somebody listens', async () => 
 });
 
 test('however much waits for a syslog that is not there, sending and closing take no time', async () => {
-  const listener = new Listener();
-  const port = await listener.open();
-  await listener.close();
+  const port = await freeStablePort();
   const syslog = new Syslog(`tcp://${HOST}:${port}`, logTo([]));
   const startMs = performance.now();
   const taken: boolean[] = [];

@@ -4,6 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { Prng } from '../../bench/crash/prng.ts';
 import { refuse } from '../../io/channel/refusal.ts';
 import type { OperatorView } from '../node/engine.ts';
 import { AcmeClient, type Reply } from '../testing/acme-client.ts';
@@ -84,7 +85,8 @@ function relays(member: Member): { readonly [outcome: string]: number } {
 test('who takes each nonce at one node, and brings it to another, notices nothing', async () => {
   await withMembers(async (start) => {
     const members = await three(start);
-    const anyone = (): Member => members[Math.floor(Math.random() * members.length)]!;
+    const prng = new Prng(1);
+    const anyone = (): Member => members[prng.between(0, members.length - 1)]!;
     const client = new Tiny(anyone);
     await client.register(anyone());
     for (let n = 0; n < 50; n++) {
@@ -104,7 +106,8 @@ test('while a node is killed and started again, flows go on and end well', async
   await withMembers(async (start) => {
     const members = await three(start);
     let up = members;
-    const anyone = (): Member => up[Math.floor(Math.random() * up.length)]!;
+    const prng = new Prng(2);
+    const anyone = (): Member => up[prng.between(0, up.length - 1)]!;
     const clients = [1, 2, 3].map(() => new Tiny(anyone));
     for (const client of clients) await client.register(anyone());
     let done = 0;
@@ -155,7 +158,11 @@ test('a node that is leaving takes no requests of others, who have all that it w
     const client = new AcmeClient();
     await client.register(a);
     await client.certificate(() => a, 'last.test');
-    await a.engine.leave();
+    // It waits two seconds at most, and then names the peers that still lack records.
+    await until(
+      async () => (await a.engine.leave()).length === 0,
+      () => a.lines.join('\n'),
+    );
     assert.is(a.engine.fault, 'stopping');
     const { records } = b.engine.operator() as Exclude<OperatorView, 'stopped'>;
     assert.is((await records.select({ kind: 'certificate', limit: 9 })).length, 1);

@@ -82,7 +82,7 @@ test('an answer that was changed on the way is not used', async () => {
     const a = await start('a', { gossip: { peers: [tap.url] } });
     const line = await a.logged(/verify_and_open/);
     assert.match(line, `WARN gossip: verify_and_open response failed peer="${tap.url}" reason="`);
-    assert.match(a.metrics(), /peer_reachable\{[^}]*\} 0/);
+    await until(() => /peer_reachable\{[^}]*\} 0/.test(a.metrics()), a.metrics);
     tap.spoil(undefined);
     const client = new AcmeClient();
     await client.register(b);
@@ -114,13 +114,15 @@ test('what was ordered at one node is downloaded at the others', async () => {
     await client.register(a);
     const { url, pem } = await client.certificate([a], 'shared.test');
     for (const member of [b, c]) await receives(client, member, url, pem);
-    const metrics = b.metrics();
-    assert.match(metrics, /exchanges_total\{peer="[^"]+",outcome="told"\} [1-9]/);
-    assert.match(metrics, new RegExp(`peer_reachable\\{peer="${a.node}"\\} 1\n`));
-    assert.match(metrics, new RegExp(`peer_lag_events\\{peer="${a.node}"\\} 0\n`));
-    for (const direction of ['in', 'out']) {
-      assert.match(metrics, new RegExp(`sealed_bytes_total\\{direction="${direction}"\\} [1-9]`));
-    }
+    const patterns = [
+      /exchanges_total\{peer="[^"]+",outcome="told"\} [1-9]/,
+      new RegExp(`peer_reachable\\{peer="${a.node}"\\} 1\n`),
+      new RegExp(`peer_lag_events\\{peer="${a.node}"\\} 0\n`),
+      /sealed_bytes_total\{direction="in"\} [1-9]/,
+      /sealed_bytes_total\{direction="out"\} [1-9]/,
+    ];
+    // The download may have been forwarded before the certificate was replicated.
+    await until(() => patterns.every((pattern) => pattern.test(b.metrics())), b.metrics);
   });
 });
 

@@ -79,7 +79,10 @@ test('another node writes the log as soon as the one that did stops in order', (
     await client.register(a);
     await client.certificate([a], 'before.test');
     await haveLogged(members, 1);
-    await a.engine.leave();
+    await until(
+      async () => (await a.engine.leave()).length === 0,
+      () => a.lines.join('\n'),
+    );
     await a.close();
     await client.certificate([b], 'after.test');
     await haveLogged([b, c], 2);

@@ -3,6 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Store } from '../../io/store/store.ts';
+import type { OperatorSide } from '../node/engine.ts';
 import { type Member, until } from '../testing/member.ts';
 import { withMembers } from '../testing/members.ts';
 
@@ -21,7 +23,11 @@ async function remove(at: Member, node: string): Promise<void> {
 /** Until it serves, and remembers that it did. */
 async function served(member: Member): Promise<void> {
   await member.logged(/this node serves from now on/);
-  await sleep(1_000 * INTERVAL_SECS);
+  const { records } = member.engine.operator() as OperatorSide;
+  await until(
+    async () => (await (records as Store).meta()).has('replica/established'),
+    () => member.lines.join('\n'),
+  );
 }
 
 /**

@@ -61,6 +61,22 @@ function descriptorOf(member: Member): { readonly kem: string; readonly madeMs: 
   return view.cluster!.descriptor;
 }
 
+/** Delays all calls of peers to a node until `run` has ended, so that it learns nothing from them. */
+async function whilePeersWait<T>(at: Member, run: () => Promise<T>): Promise<T> {
+  const view = at.engine.gossip();
+  if (typeof view === 'string') throw new Error(view);
+  const { channel } = view;
+  const { openAsk, openFast } = channel;
+  const outcome = run();
+  channel.openAsk = (...call) => outcome.then(() => openAsk.apply(channel, call));
+  channel.openFast = (...call) => outcome.then(() => openFast.apply(channel, call));
+  try {
+    return await outcome;
+  } finally {
+    Object.assign(channel, { openAsk, openFast });
+  }
+}
+
 /** Messages a node has refused, by reason. */
 function refusals(member: Member): readonly string[] {
   return member.metrics().match(/^akamu_gossip_refusals_total\{.*$/gm) ?? [];
@@ -115,22 +131,29 @@ test('a second rotation waits for a member that is there and has not heard of th
     const a = await start('a', { gossip: { intervalSecs: 3600 } });
     const b = await start('b', { gossip: { peers: [a.url], intervalSecs: 3600 } });
     await b.ready();
-    const rotateAfterNews = (): Promise<void> => {
+    const rotateAfterNews = (rotation: () => Promise<boolean>): Promise<void> => {
       return until(
         async () => {
           await new AcmeClient().register(b);
-          return (await post(a)).status === 200;
+          return await rotation();
         },
         () => a.lines.join('\n'),
       );
     };
-    await rotateAfterNews();
-    const early = await post(a);
+    const rotates = async (): Promise<boolean> => (await post(a)).status === 200;
+    let early!: Reply;
+    await rotateAfterNews(() =>
+      whilePeersWait(a, async () => {
+        if (!(await rotates())) return false;
+        early = await post(a);
+        return true;
+      }),
+    );
     assert.is(early.status, 409);
     assert.match(early.body['error'], `present key yet: ${b.node} at ${b.url}`);
     assert.match(early.body['fix'], 'try again in a moment');
     const kem = descriptorOf(a).kem;
-    await rotateAfterNews();
+    await rotateAfterNews(rotates);
     assert.is.not(descriptorOf(a).kem, kem);
     await exchange(a, b, 'twice');
   });
@@ -185,21 +208,35 @@ test('everybody goes on while one rotates, and no client notices', async () => {
   });
 });
 
+/** Joins as a member that never applies what it receives. The result sends another sync request. */
+async function joinDeaf(deaf: Liar, at: Member): Promise<() => Promise<unknown>> {
+  await at.ready();
+  const id = await deaf.join(at.url);
+  const say = (): Promise<unknown> => deaf.say(at.url, id, EMPTY_ASK, null);
+  await until(
+    async () => typeof (await say()) !== 'number',
+    () => at.lines.join('\n'),
+  );
+  return say;
+}
+
+test('a member that called recently and has seen nothing blocks a rotation', async () => {
+  await withMembers(async (start, atEnd, directory) => {
+    // A member counts as present for a few intervals after its last call.
+    const a = await start('a', { gossip: { intervalSecs: 3600 } });
+    const deaf = new Liar(directory);
+    atEnd(() => deaf.close());
+    await joinDeaf(deaf, a);
+    assert.match((await post(a)).body['error'], deaf.node);
+  });
+});
+
 test('what a member seals to the key before the present one is answered', async () => {
   await withMembers(async (start, atEnd, directory) => {
     const a = await start('a', { gossip: {} });
-    await a.ready();
-    // It never takes in what it is told.
     const deaf = new Liar(directory);
     atEnd(() => deaf.close());
-    const id = await deaf.join(a.url);
-    const say = (): Promise<unknown> => deaf.say(a.url, id, EMPTY_ASK, null);
-    await until(
-      async () => typeof (await say()) !== 'number',
-      () => a.lines.join('\n'),
-    );
-    // It says that it has seen nothing, so that it stands in the way until it was silent for long.
-    assert.match((await post(a)).body['error'], deaf.node);
+    const say = await joinDeaf(deaf, a);
     await rotate(a);
     assert.type(await say(), 'object');
     await rotate(a);

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { Prng } from '../../../bench/crash/prng.ts';
 import type { Batch, Store } from '../store.ts';
 import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
 import { openSqlite } from './sqlite.ts';
@@ -16,6 +17,7 @@ const ROUNDS = 15;
 const MOST_MS_ALIVE = 60;
 const RECORDS_PER_COMMIT = 20;
 const CHILD = 'commit-until-killed';
+const prng = new Prng(1);
 
 /** Commit number `seq`: rows that it adds, a row that every commit overwrites, and a fact. */
 function commitOf(seq: number): Batch {
@@ -56,7 +58,7 @@ async function runAndKill(file: string): Promise<number> {
 }
 
 function killSoon(child: ChildProcess): void {
-  setTimeout(() => child.kill('SIGKILL'), Math.random() * MOST_MS_ALIVE);
+  setTimeout(() => child.kill('SIGKILL'), prng.between(0, MOST_MS_ALIVE));
 }
 
 async function requireWhole(store: Store, acknowledged: number): Promise<number> {
