@@ -9,7 +9,7 @@ import { type AddressInfo, connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { test } from 'uvu';
+import { suite, test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freeStablePorts } from '../bench/rig/ports.ts';
 import { chooseDriver, connectSqlite } from '../io/store/sql/sqlite-driver.ts';
@@ -129,20 +129,6 @@ test('a node reports its SQLite driver in the log and in the admin API', async (
   await withServer('127.0.0.1:0', end, ADMIN.replace(':0', `:${port}`));
 });
 
-test('a second server in one folder says what it waits for, and ends', async () => {
-  await withServer('127.0.0.1:0', async (_, log, file) => {
-    await until(() => log().includes('node: listening'), log);
-    const second = spawnSync(process.execPath, [PROGRAM, 'serve'], { cwd: dirname(file) });
-    assert.is(second.status, 1);
-    const [, waiting, end] = second.stderr.toString().trim().split('\n');
-    assert.match(
-      waiting!,
-      /INFO node: waiting for the database database="data\/akamu\.db" reason=/,
-    );
-    assert.match(end!, /ERROR node: .*another process has the database open: .* stop that process/);
-  });
-});
-
 test('a server without file descriptors says so, and makes room for new clients', async () => {
   const idle: Socket[] = [];
   const end = async (_: ChildProcess, log: () => string): Promise<void> => {
@@ -179,32 +165,6 @@ test('a server whose log nobody reads any more goes on, and stops cleanly', asyn
     child.kill('SIGTERM');
     child.kill('SIGHUP');
     assert.is(await exit, 0);
-  });
-});
-
-test('connections are kept longer than by any balancer, or as configured', async () => {
-  await withServer('127.0.0.1:0', async (child, log, file) => {
-    await until(() => log().includes('node: listening'), log);
-    const address = /acme="(.*?)"/.exec(log())![1];
-    const kept = async (): Promise<string | null> => {
-      return (await fetch(`http://${address}/acme/directory`)).headers.get('keep-alive');
-    };
-    assert.is(await kept(), 'timeout=620');
-    writeFileSync(file, configuration('127.0.0.1:0', `${ADMIN}[server]\nkeep_alive_secs = 70\n`));
-    child.kill('SIGHUP');
-    await until(() => log().includes('config: reloaded'), log);
-    assert.is(await kept(), 'timeout=70');
-  });
-});
-
-test('a node whose configuration file is gone keeps what it has at a reload, and says so', async () => {
-  await withServer('127.0.0.1:0', async (child, log, file) => {
-    await until(() => log().includes('node: listening'), log);
-    rmSync(file);
-    child.kill('SIGHUP');
-    await until(() => log().includes('not reloaded'), log);
-    assert.match(log(), /ERROR config: not reloaded: the old configuration .* no such file/);
-    assert.not.match(log(), 'config: reloaded');
   });
 });
 
@@ -262,9 +222,60 @@ test('a CA that is gone is not made anew beside a database that was used with it
   });
 });
 
-test('RFC 5280 §4.2.2.1: without TLS there are lists and certificates of the CA, and nothing else', async () => {
-  const end = async (_: ChildProcess, log: () => string, file: string): Promise<void> => {
-    await until(() => log().includes('node: listening'), log);
+test('a reload brings peers to a node that had none, and calls them', async () => {
+  const [port, peer] = await freeStablePorts(2);
+  const section = (peers: string): string => {
+    const rest = `[admin]\nlisten_addr = "127.0.0.1:${port}"\n[tls]\nenabled = false\n`;
+    return `${rest}[gossip]\npeers = [${peers}]\ninterval_secs = 1\n`;
+  };
+  await withServer(
+    '127.0.0.1:0',
+    async (child, log, file) => {
+      await until(() => log().includes('node: listening'), log);
+      assert.match(log(), 'INFO gossip: no peers configured — loop disabled');
+      const url = `http://127.0.0.1:${peer}`;
+      writeFileSync(file, configuration('127.0.0.1:0', section(`"${url}"`)));
+      child.kill('SIGHUP');
+      await until(() => log().includes('no KEM key'), log);
+      assert.match(log(), `INFO gossip: no KEM key for peer, skipping peer="${url}"`);
+      assert.not.match(log(), 'takes effect only at the next start');
+    },
+    section(''),
+  );
+});
+
+const WITH_CA_LISTENER = `ca_listen_addr = "127.0.0.1:0"\n${ADMIN}`;
+
+/** Tests that leave the server running share one. */
+const running = suite<{ child: ChildProcess; log: () => string; file: string }>('a running server');
+
+running.before(async (context) => {
+  const directory = mkdtempSync(join(tmpdir(), 'akamu-serve-'));
+  context.file = join(directory, 'akamu.toml');
+  writeFileSync(context.file, configuration('127.0.0.1:0', WITH_CA_LISTENER));
+  Object.assign(context, launch(directory));
+  await until(() => context.log().includes('node: listening'), context.log);
+});
+running.after(async ({ child, file }) => {
+  if (child.kill('SIGKILL')) await exitOf(child);
+  rmSync(dirname(file), { recursive: true });
+});
+
+running('a node without [gossip] says that it works alone, and has no keys', ({ log }) => {
+  assert.match(log(), /^\S+ INFO gossip: no peers configured — loop disabled$/m);
+});
+
+running('a second server in one folder says what it waits for, and ends', ({ file }) => {
+  const second = spawnSync(process.execPath, [PROGRAM, 'serve'], { cwd: dirname(file) });
+  assert.is(second.status, 1);
+  const [, waiting, end] = second.stderr.toString().trim().split('\n');
+  assert.match(waiting!, /INFO node: waiting for the database database="data\/akamu\.db" reason=/);
+  assert.match(end!, /ERROR node: .*another process has the database open: .* stop that process/);
+});
+
+running(
+  'RFC 5280 §4.2.2.1: without TLS there are lists and certificates of the CA, and nothing else',
+  async ({ log, file }) => {
     const origin = `http://${/ ca="(\S+)"/.exec(log())?.[1]}`;
     const ask = (path: string, init?: RequestInit): Promise<Response> => fetch(origin + path, init);
     const made = async (path: string): Promise<X509Certificate> => {
@@ -289,37 +300,38 @@ test('RFC 5280 §4.2.2.1: without TLS there are lists and certificates of the CA
     for (const path of ['/', '/acme/directory', '/metrics', '/ca/../acme/directory', '/ca/x']) {
       assert.is((await ask(path)).status, 404, path);
     }
-  };
-  await withServer('127.0.0.1:0', end, `ca_listen_addr = "127.0.0.1:0"\n${ADMIN}`);
-});
+  },
+);
 
-test('a node without [gossip] says that it works alone, and has no keys', async () => {
-  await withServer('127.0.0.1:0', async (_, log) => {
-    await until(() => log().includes('node: listening'), log);
-    assert.match(log(), /^\S+ INFO gossip: no peers configured — loop disabled$/m);
-  });
-});
+running(
+  'connections are kept longer than by any balancer, or as configured',
+  async ({ child, log, file }) => {
+    const address = /acme="(.*?)"/.exec(log())![1];
+    const kept = async (): Promise<string | null> => {
+      return (await fetch(`http://${address}/acme/directory`)).headers.get('keep-alive');
+    };
+    assert.is(await kept(), 'timeout=620');
+    writeFileSync(
+      file,
+      configuration('127.0.0.1:0', `${WITH_CA_LISTENER}[server]\nkeep_alive_secs = 70\n`),
+    );
+    child.kill('SIGHUP');
+    await until(() => log().includes('config: reloaded'), log);
+    assert.is(await kept(), 'timeout=70');
+  },
+);
 
-test('a reload brings peers to a node that had none, and calls them', async () => {
-  const [port, peer] = await freeStablePorts(2);
-  const section = (peers: string): string => {
-    const rest = `[admin]\nlisten_addr = "127.0.0.1:${port}"\n[tls]\nenabled = false\n`;
-    return `${rest}[gossip]\npeers = [${peers}]\ninterval_secs = 1\n`;
-  };
-  await withServer(
-    '127.0.0.1:0',
-    async (child, log, file) => {
-      await until(() => log().includes('node: listening'), log);
-      assert.match(log(), 'INFO gossip: no peers configured — loop disabled');
-      const url = `http://127.0.0.1:${peer}`;
-      writeFileSync(file, configuration('127.0.0.1:0', section(`"${url}"`)));
-      child.kill('SIGHUP');
-      await until(() => log().includes('no KEM key'), log);
-      assert.match(log(), `INFO gossip: no KEM key for peer, skipping peer="${url}"`);
-      assert.not.match(log(), 'takes effect only at the next start');
-    },
-    section(''),
-  );
-});
+running(
+  'a node whose configuration file is gone keeps what it has at a reload, and says so',
+  async ({ child, log, file }) => {
+    const before = log().length;
+    rmSync(file);
+    child.kill('SIGHUP');
+    await until(() => log().includes('not reloaded'), log);
+    assert.match(log(), /ERROR config: not reloaded: the old configuration .* no such file/);
+    assert.not.match(log().slice(before), 'config: reloaded');
+  },
+);
 
 test.run();
+running.run();

@@ -13,6 +13,7 @@ import {
   clock,
   EVE,
   end,
+  endShared,
   exchange,
   LIMITS,
   NOW,
@@ -20,6 +21,7 @@ import {
   pairOfStrangers,
   refused,
   refusedAny,
+  sharedPair,
   throws,
 } from './testing/pair.ts';
 
@@ -31,6 +33,7 @@ const OTHER: FastCall = { kind: 'sync', ask: 2, push: null };
 
 const test = suite('the fast channel');
 test.after.each(end);
+test.after(endShared);
 
 test('there is no fast call before a sealed message has brought the key', async () => {
   const [alice, bob] = pairOfStrangers();
@@ -39,7 +42,7 @@ test('there is no fast call before a sealed message has brought the key', async 
 });
 
 test('a fast call and its answer, small and large, arrive as they were', async () => {
-  const [alice, bob] = await pair();
+  const [alice, bob] = await sharedPair();
   for (const page of [{ verdict: 'spent' }, PAGE] as Json[]) {
     const body = JSON.stringify(page);
     const octets = Buffer.from(body);
@@ -65,7 +68,7 @@ test('a fast call and its answer, small and large, arrive as they were', async (
 });
 
 test('fast calls go both ways at once', async () => {
-  const [alice, bob] = await pair();
+  const [alice, bob] = await sharedPair();
   const there = await alice.sealFast(bob.node, CALL);
   const back = await bob.sealFast(alice.node, OTHER);
   const [atBob, atAlice] = await Promise.all([
@@ -78,7 +81,7 @@ test('fast calls go both ways at once', async () => {
 });
 
 test('a fast call that is changed anywhere, or came before, is refused', async () => {
-  const [alice, bob] = await pair();
+  const [alice, bob] = await sharedPair();
   const { body } = await alice.sealFast(bob.node, CALL);
   for (let i = 0; i < body.length; i++) {
     const changed = Uint8Array.from(body);
@@ -94,7 +97,7 @@ test('a fast call that is changed anywhere, or came before, is refused', async (
 });
 
 test('an answer to another fast call, or a changed one, is refused', async () => {
-  const [alice, bob] = await pair();
+  const [alice, bob] = await sharedPair();
   const sent: Sent[] = [];
   const bodies: Uint8Array[] = [];
   for (const answer of ['one', 'two']) {
@@ -145,7 +148,7 @@ test('a fast call held back, or of a node whose clock is wrong, is refused as a 
 });
 
 test('what is too large for the fast channel is not sent over it', async () => {
-  const [alice, bob] = await pair();
+  const [alice, bob] = await sharedPair();
   const large = randomBytes(FAST_OCTETS).toString('hex');
   await refused('size', () => alice.sealFast(bob.node, { kind: 'sync', ask: 1, push: large }));
   const asked = await bob.openFast(alice.node, (await alice.sealFast(bob.node, CALL)).body);

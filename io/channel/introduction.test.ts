@@ -17,22 +17,26 @@ const [ALICE, BOB] = ['alice', 'bob'].map((name) => {
 
 const opened: Channel[] = [];
 const test = suite('introductions');
-test.after.each(async () => {
+/** For tests that change no members: each channel starts a thread. */
+let alice: Channel;
+let bob: Channel;
+test.before(() => {
+  [alice, bob] = [channelOf(ALICE), channelOf(BOB)];
+});
+test.after(async () => {
   await Promise.all(opened.splice(0).map((channel) => channel.close()));
 });
 
 test('a node without the CA key is not introduced, nor believed', () => {
-  const [alice, bob] = [channelOf(ALICE, new Uint8Array(32)), channelOf(BOB)];
-  refused('identity', () => bob.answerIntroduction(alice.introduce('').body));
+  const outsider = channelOf(ALICE, new Uint8Array(32));
+  refused('identity', () => bob.answerIntroduction(outsider.introduce('').body));
   const stranger = channelOf(BOB, new Uint8Array(32));
-  const { body } = stranger.answerIntroduction(alice.introduce('').body);
-  const member = channelOf(ALICE);
-  const question = member.introduce('');
-  refused('identity', () => member.concludeIntroduction(question, body));
+  const { body } = stranger.answerIntroduction(outsider.introduce('').body);
+  const question = alice.introduce('');
+  refused('identity', () => alice.concludeIntroduction(question, body));
 });
 
 test('an introduction in which any octet is changed, or which is cut, is refused', () => {
-  const [alice, bob] = [channelOf(ALICE), channelOf(BOB)];
   const { body } = alice.introduce('');
   for (let i = 0; i < body.length; i += 7) {
     const changed = body.slice();
@@ -43,7 +47,6 @@ test('an introduction in which any octet is changed, or which is cut, is refused
 });
 
 test('bodies that are too large, deeply nested, or of other JSON are refused', () => {
-  const bob = channelOf(BOB);
   refused('size', () => bob.answerIntroduction(new Uint8Array(MAX_INTRODUCTION_OCTETS + 1)));
   for (const text of ['', 'null', '[]', '{}', '"x"', '['.repeat(8_000), '\ufffd']) {
     refused('identity', () => bob.answerIntroduction(toUtf8(text)));
@@ -57,13 +60,12 @@ test('bodies that are too large, deeply nested, or of other JSON are refused', (
 test('a holder of the CA key cannot speak for another node', () => {
   const lying = { ...BOB, descriptor: { ...ALICE.descriptor, url: 'http://eve.test' } };
   const eve = channelOf(lying);
-  refused('identity', () => channelOf(BOB).answerIntroduction(eve.introduce('').body));
+  refused('identity', () => bob.answerIntroduction(eve.introduce('').body));
   const kem = { ...BOB, descriptor: { ...ALICE.descriptor, kem: BOB.descriptor.kem } };
-  refused('identity', () => channelOf(BOB).answerIntroduction(channelOf(kem).introduce('').body));
+  refused('identity', () => bob.answerIntroduction(channelOf(kem).introduce('').body));
 });
 
 test('an answer to another introduction, or to none, is refused', () => {
-  const [alice, bob] = [channelOf(ALICE), channelOf(BOB)];
   const [first, second] = [alice.introduce(''), alice.introduce('')];
   const { body } = bob.answerIntroduction(first.body);
   refused('unbound', () => alice.concludeIntroduction(second, body));
@@ -75,7 +77,7 @@ test('an answer to another introduction, or to none, is refused', () => {
 
 test('a request that is sent again pins nothing older than what is known', () => {
   const bob = channelOf(BOB);
-  const old = channelOf(ALICE).introduce('').body;
+  const old = alice.introduce('').body;
   const renewed = rotateKemKey(ALICE, NOW);
   // Known only by the old request, the node is who it was: harmless, and replaced by what follows.
   assert.equal(bob.answerIntroduction(old).descriptor, ALICE.descriptor);
@@ -88,7 +90,6 @@ test('a request that is sent again pins nothing older than what is known', () =>
 });
 
 test('two holders of the CA key know each other after one round trip', () => {
-  const [alice, bob] = [channelOf(ALICE), channelOf(BOB)];
   const question = alice.introduce('');
   const { descriptor, body } = bob.answerIntroduction(question.body);
   assert.equal(descriptor, ALICE.descriptor);

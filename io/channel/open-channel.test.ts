@@ -11,6 +11,7 @@ import {
   clock,
   EVE,
   end,
+  endShared,
   exchange,
   LIMITS,
   NOW,
@@ -18,6 +19,7 @@ import {
   pairOfStrangers,
   refused,
   STRANGER,
+  sharedPair,
   throws,
 } from './testing/pair.ts';
 
@@ -27,6 +29,7 @@ const PAGE = {
 
 const test = suite('the channel');
 test.after.each(end);
+test.after(endShared);
 
 test('senders without a name, with a bad one, unknown and removed are told apart', async () => {
   const [alice, bob] = await pair();
@@ -56,7 +59,7 @@ test('the first ask names no boot and is sent again with the one that the refusa
 });
 
 test('an ask and its page, large ones in the thread, arrive as they were', async () => {
-  const [alice, bob] = await pair();
+  const [alice, bob] = await sharedPair();
   const sent = await alice.sealAsk(bob.node, { cursor: null }, PAGE);
   const asked = await bob.openAsk(alice.node, sent.body);
   assert.equal(asked, { from: alice.node, ask: { cursor: null }, push: PAGE });
@@ -83,7 +86,7 @@ test('of two clocks ten minutes apart, the node that is ahead refuses all that t
 });
 
 test('an answer is made once and taken once, from the node that was asked', async () => {
-  const [alice, bob] = await pair();
+  const [alice, bob] = await sharedPair();
   const sent = await alice.sealAsk(bob.node, 1, null);
   const asked = await bob.openAsk(alice.node, sent.body);
   const body = await bob.sealAnswer(asked, 2);
@@ -97,7 +100,7 @@ test('an answer is made once and taken once, from the node that was asked', asyn
 });
 
 test('an answer to one request is no answer to another', async () => {
-  const [alice, bob] = await pair();
+  const [alice, bob] = await sharedPair();
   const [first, second] = [
     await alice.sealAsk(bob.node, 1, null),
     await alice.sealAsk(bob.node, 1, null),
@@ -107,7 +110,7 @@ test('an answer to one request is no answer to another', async () => {
 });
 
 test('an answer after a restart of the asker finds nobody', async () => {
-  const [alice, bob] = await pair();
+  const [alice, bob] = await sharedPair();
   const sent = await alice.sealAsk(bob.node, 1, null);
   const body = await bob.sealAnswer(await bob.openAsk(alice.node, sent.body), 2);
   const renewed = channelOf(ALICE, [BOB.descriptor]);
@@ -150,7 +153,7 @@ test('a peer that has replaced its KEM key is reached with either', async () => 
 });
 
 test('keys of another node are no new keys', async () => {
-  const [alice] = await pair();
+  const [alice] = await sharedPair();
   await throws(/the keys of another node/, () => alice.renew(BOB));
   assert.equal(alice.descriptor, ALICE.descriptor);
 });
@@ -211,7 +214,7 @@ test('what is under way when the channel is closed is refused, and so is what co
 });
 
 test('octets and messages are counted', async () => {
-  const [alice, bob] = await pair();
+  const [alice, bob] = await sharedPair();
   const before = [alice.stats(), bob.stats()] as const;
   const sent = await alice.sealAsk(bob.node, 1, null);
   await bob.openAsk(alice.node, sent.body);

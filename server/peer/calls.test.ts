@@ -80,6 +80,24 @@ interface Caller {
   readonly findTimeout: FindTimeout;
 }
 
+/** Shared by all tests, because each channel starts a thread. */
+let own: Channel;
+let theirs: Channel;
+
+test.before(() => {
+  const clusterSecret = new Uint8Array(randomBytes(32));
+  const tolerance = { skewToleranceMs: 30_000, maxAgeMs: 30_000 };
+  const limits = { ...tolerance, sealedOctets: 16_000_000, inflatedOctets: 64_000_000 };
+  const keys = ['a', 'b'].map((name) => makeNodeKeys(`http://${name}.test`, Date.now()));
+  [own, theirs] = keys.map((each) => {
+    return openChannel({ keys: each, clusterSecret, nowMs: Date.now, limits });
+  }) as [Channel, Channel];
+  theirs.members([own.descriptor], []);
+});
+test.after(async () => {
+  await Promise.all([own.close(), theirs.close()]);
+});
+
 /** Runs when they have met. */
 function withPeer(run: (caller: Caller) => Promise<void>): Promise<void> {
   return withHeldTimeouts((findTimeout) => meetAndRun(run, findTimeout));
@@ -89,14 +107,6 @@ async function meetAndRun(
   run: (caller: Caller) => Promise<void>,
   findTimeout: FindTimeout,
 ): Promise<void> {
-  const clusterSecret = new Uint8Array(randomBytes(32));
-  const tolerance = { skewToleranceMs: 30_000, maxAgeMs: 30_000 };
-  const limits = { ...tolerance, sealedOctets: 16_000_000, inflatedOctets: 64_000_000 };
-  const keys = ['a', 'b'].map((name) => makeNodeKeys(`http://${name}.test`, Date.now()));
-  const [own, theirs] = keys.map((each) => {
-    return openChannel({ keys: each, clusterSecret, nowMs: Date.now, limits });
-  }) as [Channel, Channel];
-  theirs.members([own.descriptor], []);
   const peer = new Peer(theirs);
   const server = serverOf(peer);
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -146,7 +156,6 @@ async function meetAndRun(
     calls.close();
     server.closeAllConnections();
     server.close();
-    await Promise.all([own.close(), theirs.close()]);
   }
 }
 

@@ -7,6 +7,7 @@ import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Record } from '../../core/record/record.ts';
+import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
 import { openReader, openStore } from '../node/store.ts';
 import { findCertificates } from './certificates.ts';
 import { countAll } from './statistics.ts';
@@ -37,19 +38,18 @@ function certificateOf([beganAgo, lasts, names, revoked]: Drawn, seq: number): R
 
 test('a search finds as many that were not renewed as the statistics count', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'akamu-renewals-'));
-  let run = 0;
+  const config = { url: `sqlite://${directory}/akamu.db`, maxConnections: 1, requireTls: false };
+  const store = await openStore(config, { mustExist: false });
+  const reader = openReader(config);
+  const database = connectSqlite(`${directory}/akamu.db`, 30_000);
   const isSame = async (drawn: readonly Drawn[]): Promise<void> => {
-    const url = `sqlite://${directory}/${run++}.db`;
-    const config = { url, maxConnections: 1, requireTls: false };
-    const store = await openStore(config, { mustExist: false });
+    // Cheaper than a new database for each case, which starts two threads.
+    database.exec('DELETE FROM records; DELETE FROM search_terms');
     const records = drawn.map((each, index) => certificateOf(each, index + 1));
     await store.commit({ records, forget: [], meta: new Map() });
-    await store.close();
-    const reader = openReader(config);
     const search = { state: 'valid', notRenewed: true, limit: 200 } as const;
     const { items } = await findCertificates(reader, search, NOW);
     const { weeks } = await countAll(reader, NOW);
-    await reader.close();
     const counted = weeks.reduce((sum, { notRenewed }) => sum + notRenewed, 0);
     assert.is(counted, items.length);
   };
@@ -57,6 +57,9 @@ test('a search finds as many that were not renewed as the statistics count', asy
     const some = fc.array(DRAWN, { minLength: 1, maxLength: 12 });
     await fc.assert(fc.asyncProperty(some, isSame), { numRuns: 25 });
   } finally {
+    database.close();
+    await reader.close();
+    await store.close();
     rmSync(directory, { recursive: true });
   }
 });

@@ -38,6 +38,22 @@ export async function pair(): Promise<[alice: Channel, bob: Channel]> {
   return [alice, bob];
 }
 
+let shared: [alice: Channel, bob: Channel] | undefined;
+
+/** The same pair until `endShared`, for tests that change no member, key or clock. */
+export async function sharedPair(): Promise<[alice: Channel, bob: Channel]> {
+  if (shared === undefined) {
+    shared = await pair();
+    for (const channel of shared) opened.splice(opened.indexOf(channel), 1);
+  }
+  return shared;
+}
+
+export async function endShared(): Promise<void> {
+  await Promise.all((shared ?? []).map((channel) => channel.close()));
+  shared = undefined;
+}
+
 export function pairOfStrangers(): [alice: Channel, bob: Channel] {
   const [alice, bob, eve] = [ALICE.descriptor, BOB.descriptor, EVE.descriptor];
   return [channelOf(ALICE, [bob, eve]), channelOf(BOB, [alice, eve])];
