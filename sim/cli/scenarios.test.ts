@@ -109,7 +109,7 @@ test('a scenario is found by its name as it is shown and as its file is called',
 
 test('a reader that leaves in the middle hears no complaint', () => {
   // More than a pipe holds, so that the writer meets its end for certain.
-  const command = `'${process.execPath}' '${join(HERE, 'main.js')}' --seed 42 --trace`;
+  const command = `'${process.execPath}' '${join(HERE, 'main.js')}' --seed 42 --safety-secs 20 --trace`;
   const line = `{ ${command}; echo "code $?" >&2; } | head -1`;
   const { stdout, stderr } = spawnSync('sh', ['-c', line], { encoding: 'utf8' });
   assert.match(stdout, /^seed=42 [^\n]*\n$/);
