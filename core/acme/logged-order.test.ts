@@ -1,82 +1,16 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { IssueAnswer, IssueRequest } from '../contract/issuance.ts';
 import { LIMITS } from '../contract/limits.ts';
-import { MTC_PROFILE } from '../contract/profile.ts';
-import { encodeEntry } from '../issuance-log/entry.ts';
-import { FORMAT } from '../issuance-log/format.ts';
 import { type DurableVotes, IssuanceLog } from '../issuance-log/issuance-log.ts';
-import { hashFromInclusion } from '../issuance-log/proof.ts';
 import { batchesFrom, entriesOfTile, orderName, serialAt } from '../issuance-log/rows.ts';
-import { entryHash } from '../issuance-log/tree-hash.ts';
-import { fromBase64, fromUtf8, toBase64, toUtf8 } from '../lib/bytes.ts';
+import { toBase64 } from '../lib/bytes.ts';
 import type { First } from '../record/lattice.ts';
 import type { Transaction } from '../step/transaction.ts';
-import { Client, path } from '../testing/client.ts';
+import { path } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
-import { POLICY, PRIMITIVES, plainIssue, Rig } from '../testing/rig.ts';
+import { PRIMITIVES, Rig } from '../testing/rig.ts';
 import { provenOrders } from './logged-order.ts';
-
-const [ca] = POLICY.cas;
-const LOG_CA = { ...ca, id: 'log', chainPem: '' };
-const PROFILE = {
-  description: 'from the log',
-  terms: {
-    ca: 'log',
-    validityMs: ca.validityMs,
-    keyUsages: ['digitalSignature'],
-    purposes: ['1.3.6.1.5.5.7.3.1'],
-    subject: {},
-    hasCommonName: true,
-    isRevocable: true,
-  },
-  allowedIdentifiers: [],
-  allowedBindings: [],
-  allowedAccounts: [],
-} as const;
-const policy = {
-  cas: [ca, LOG_CA],
-  profiles: new Map([[MTC_PROFILE, PROFILE]]),
-  log: { id: 'log', founder: 'a', intervalMs: 3_600_000 },
-} as const;
-
-/** First the entry; then the certificate, for a proof that leads from it to what was signed. */
-function issuer(request: IssueRequest): IssueAnswer {
-  const { proof, ...rest } = request;
-  if (request.ca !== 'log') return plainIssue(request);
-  const data = toUtf8(`entry of ${request.order} ${request.csr}`);
-  const entry = encodeEntry({ extensions: [], type: FORMAT.certificateEntry, data });
-  if (proof === undefined) return { ok: true, entry: toBase64(entry) };
-  const hash = hashFromInclusion(
-    PRIMITIVES.sha256,
-    { index: proof.place, entry: entryHash(PRIMITIVES.sha256, entry), subtree: proof },
-    proof.inclusion.map((each) => fromBase64(each)!),
-  );
-  assert.is(hash && toBase64(hash), proof.signature, 'the proof is right');
-  const made = plainIssue(rest);
-  if (!made.ok) return made;
-  const serial = serialAt(proof.place);
-  const facts = JSON.parse(fromUtf8(fromBase64(made.certificate.der)!)!);
-  const der = toBase64(toUtf8(JSON.stringify({ ...facts, serial })));
-  return { ok: true, certificate: { ...made.certificate, serial, der } };
-}
-
-/** An order of the profile that is finalized, and where it is. Meanwhile time passes for all. */
-function ordered(
-  rig: Rig,
-  name: string,
-  pass: (ms: number) => void = (ms) => rig.advance(ms),
-): { client: Client; url: string; status: unknown } {
-  rig.settle = (isAnswered) => {
-    for (let ms = 0; ms < 2 * LIMITS.finalizeWaitMs && !isAnswered(); ms += 50) pass(50);
-  };
-  const client = new Client(rig);
-  client.register();
-  const order = client.order([name], { profile: MTC_PROFILE });
-  client.prove(order.body);
-  const { status } = client.finalize(order.body).body;
-  return { client, url: path(order.header('location')!), status };
-}
+import { issuer, ordered, policy } from './testing/logged-order.ts';
 
 function entriesOf(rig: Rig): readonly string[] {
   const logged = entriesOfTile('log', 0, rig.select(batchesFrom('log', 0, 256)));
@@ -200,26 +134,6 @@ test('a node that dies between entry and certificate goes on with the same entry
   client.rig = next;
   assert.is(client.post(url, undefined).body['status'], 'valid');
   assert.equal(entriesOf(next), before);
-});
-
-test('however many orders wait, each of them gets its certificate', () => {
-  // The process dies before there is an entry.
-  const before = new Rig({ node: 'a', policy, issuer: () => undefined });
-  const { url } = ordered(before, 'a.test');
-  const { database, facts } = before;
-  const one = before.record('order', url.split('/').at(-1)!);
-  for (let number = 0; number < LIMITS.loggedOrders + 200; number++) {
-    const id = `${one.id.slice(0, -5)}${10_000 + number}`;
-    database.set(`order/${id}`, { ...one, id });
-  }
-  const log = { ...policy.log, besideKey: before.besideKey! };
-  const rig = new Rig({ node: 'a', policy: { ...policy, log }, issuer, database, facts });
-  const isDone = (): boolean => {
-    return rig.select({ kind: 'order', state: 'processing', limit: 1 }).length === 0;
-  };
-  for (let seconds = 0; seconds < 60 && !isDone(); seconds++) rig.advance(1000);
-  assert.equal(rig.select({ kind: 'order', state: 'invalid', limit: 1 }), []);
-  assert.ok(isDone());
 });
 
 test('when the log goes on after a long pause, certificates are made in portions', () => {

@@ -1,130 +1,23 @@
 // What openssl makes of our certificates and lists, and we of its requests, keys and CAs.
 
-import { spawnSync } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Identifier } from '../../core/contract/identifier.ts';
-import { toBase64Url } from '../../core/lib/bytes.ts';
 import { skip } from '../../core/testing/skip.ts';
-import { toPem } from '../../io/files/pem.ts';
 import { readCsr } from '../x509/csr.ts';
-import { type CaKeyType, generateCaKey } from '../x509/keys.ts';
-import { makeCsr } from '../x509/make-csr.ts';
-import { type CertificateAuthority, openCa } from './ca.ts';
-import type { CaConfig } from './config.ts';
-
-const NAMES: readonly Identifier[] = [
-  { type: 'dns', value: '*.wild.test' },
-  { type: 'dns', value: 'a.test' },
-  { type: 'ip', value: '2001:db8::1' },
-];
-const directory = mkdtempSync(join(tmpdir(), 'akamu-openssl-'));
-const path = (name: string): string => join(directory, name);
-const door = { nowMs: Date.now(), random: (length: number) => new Uint8Array(randomBytes(length)) };
-
-/** Runs openssl; its output, both streams, and whether it was content. */
-function openssl(...parameters: readonly string[]): { ok: boolean; output: string } {
-  const { status, stdout, stderr } = spawnSync('openssl', parameters, { encoding: 'utf8' });
-  return { ok: status === 0, output: `${stdout ?? ''}${stderr ?? ''}` };
-}
-
-function succeeds(...parameters: readonly string[]): string {
-  const { ok, output } = openssl(...parameters);
-  assert.ok(ok, `openssl ${parameters.join(' ')}\n${output}`);
-  return output;
-}
-
-function configure(name: string, keyType: CaKeyType): CaConfig {
-  return {
-    id: name,
-    keyFile: path(`${name}/key.pem`),
-    certFile: path(`${name}/ca.pem`),
-    keyType,
-    validityDays: 90,
-    caValidityYears: 10,
-    commonName: 'OpenSSL CA',
-    organization: 'Test',
-    crlUrl: 'http://ca.test/ca/crl',
-    ocspUrl: 'http://ca.test/ca/ocsp',
-    rootCrlUrl: 'http://ca.test/ca/root.crl',
-    rootUrl: 'http://ca.test/ca/root.cer',
-  };
-}
-
-function issue(ca: CertificateAuthority, csr: Uint8Array, order = 'order'): string {
-  const reading = readCsr(csr);
-  assert.ok(reading.ok, reading.ok ? '' : reading.reason);
-  const identifiers = reading.value.names;
-  const request = { ca: ca.id, order, identifiers, csr: toBase64Url(csr), notBeforeMs: door.nowMs };
-  const result = ca.issue(request);
-  assert.ok(result.ok, result.ok ? '' : result.detail);
-  return result.certificate.der;
-}
-
-const leafKey = generateCaKey('ec:P-256', door.random);
-const leafCsr = makeCsr({ key: leafKey, names: NAMES, commonName: 'a.test' });
-
-function storeChain(ca: CertificateAuthority, leaf: string): string[] {
-  writeFileSync(path('leaf.pem'), toPem('CERTIFICATE', Buffer.from(leaf, 'base64')));
-  writeFileSync(path('chain.pem'), ca.chainPem);
-  writeFileSync(path('root.pem'), ca.rootPem!);
-  return ['-CAfile', path('root.pem'), '-untrusted', path('chain.pem')];
-}
-
-function interoperates(type: CaKeyType): void {
-  const ca = openCa(configure(type.replace(':', '-'), type), door);
-  const leaf = issue(ca, leafCsr);
-  const trust = storeChain(ca, leaf);
-  const strict = ['verify', '-x509_strict', '-check_ss_sig', ...trust];
-  succeeds(...strict, '-purpose', 'sslserver', '-verify_hostname', 'b.wild.test', path('leaf.pem'));
-  succeeds(...strict, '-purpose', 'sslclient', '-verify_ip', '2001:db8::1', path('leaf.pem'));
-  const wrong = openssl(...strict, '-verify_hostname', 'c.test', path('leaf.pem'));
-  assert.not.ok(wrong.ok);
-  assert.match(wrong.output, /hostname mismatch/);
-
-  const { serialNumber } = certificateFields(leaf);
-  const entries = [{ serial: serialNumber, atMs: door.nowMs - 1000, reason: 1 }];
-  // RFC 5280 §6.3: the list of the root speaks for the issuing certificate.
-  writeFileSync(path('root-crl.pem'), toPem('X509 CRL', ca.rootList!.der));
-  const lists = ['-CRLfile', path('crl.pem'), '-CRLfile', path('root-crl.pem')];
-  const checked = [...strict, '-crl_check_all', ...lists, path('leaf.pem')];
-  storeCrl(ca, []);
-  succeeds(...checked);
-  storeCrl(ca, entries);
-  const revoked = openssl(...checked);
-  assert.not.ok(revoked.ok);
-  assert.match(revoked.output, /certificate revoked/);
-  const text = succeeds(
-    'crl',
-    '-in',
-    path('crl.pem'),
-    '-noout',
-    '-text',
-    '-CAfile',
-    path('chain.pem'),
-  );
-  assert.match(text, /verify OK/);
-  assert.match(text, /Version 2[\s\S]*X509v3 CRL Number:\s+77[\s\S]*Key Compromise/);
-}
-
-function storeCrl(
-  ca: CertificateAuthority,
-  revoked: readonly { serial: string; atMs: number; reason: number }[],
-): void {
-  const times = { thisUpdateMs: door.nowMs - 1000, nextUpdateMs: door.nowMs + 86_400_000 };
-  const crl = ca.crl({ number: 77n, ...times, revoked });
-  writeFileSync(path('crl.pem'), toPem('X509 CRL', crl));
-}
-
-function certificateFields(der: string): { serialNumber: string } {
-  writeFileSync(path('one.der'), Buffer.from(der, 'base64'));
-  const output = succeeds('x509', '-inform', 'DER', '-in', path('one.der'), '-noout', '-serial');
-  return { serialNumber: output.trim().replace('serial=', '').toLowerCase() };
-}
+import { openCa } from './ca.ts';
+import {
+  configure,
+  door,
+  interoperates,
+  issue,
+  leafCsr,
+  NAMES,
+  openssl,
+  path,
+  storeChain,
+  succeeds,
+} from './testing/openssl.ts';
 
 /** Options of `openssl req` that make and sign with a key of some kind. */
 const REQUESTS: readonly [what: string, options: readonly string[]][] = [
@@ -145,10 +38,6 @@ function request(options: readonly string[]): Uint8Array {
 
 function defineTests(): void {
   for (const type of ['ec:P-256', 'ec:P-384', 'rsa:2048', 'ed25519'] as const) {
-    test(`openssl accepts chain, leaf and CRL of a CA with an ${type} key`, () =>
-      interoperates(type));
-  }
-  for (const type of ['rsa:3072', 'rsa:4096'] as const) {
     test(`openssl accepts chain, leaf and CRL of a CA with an ${type} key`, () =>
       interoperates(type));
   }
@@ -206,7 +95,5 @@ function defineTests(): void {
 const version = openssl('version');
 if (version.ok) defineTests();
 else skip(test, 'checking certificates with OpenSSL', 'openssl is not installed');
-
-test.after(() => rmSync(directory, { recursive: true, force: true }));
 
 test.run();

@@ -1,0 +1,28 @@
+// Steps shared by the tests that remove a member from its cluster.
+
+import * as assert from 'uvu/assert';
+import type { Store } from '../../io/store/store.ts';
+import type { OperatorSide } from '../node/engine.ts';
+import { type Member, until } from './member.ts';
+
+/** A node that has served before waits for somebody for two of these. */
+export const INTERVAL_SECS = 1;
+
+export async function remove(at: Member, node: string): Promise<void> {
+  const response = await fetch(`${at.url}/admin/gossip/remove`, {
+    method: 'POST',
+    headers: { 'Content-Type': 'application/json' },
+    body: JSON.stringify({ node }),
+  });
+  assert.is(response.status, 200, await response.text());
+}
+
+/** Until it serves, and remembers that it did. */
+export async function served(member: Member): Promise<void> {
+  await member.logged(/this node serves from now on/);
+  const { records } = member.engine.operator() as OperatorSide;
+  await until(
+    async () => (await (records as Store).meta()).has('replica/established'),
+    () => member.lines.join('\n'),
+  );
+}

@@ -1,0 +1,31 @@
+// A cluster of three members that have met, for tests of request forwarding.
+
+import { AcmeClient } from './acme-client.ts';
+import { type Member, until } from './member.ts';
+import type { Start } from './members.ts';
+
+/** An interval that is long beside an exchange, however busy the machine is. */
+export const INTERVAL = { intervalSecs: 2 };
+
+export async function three(start: Start): Promise<Member[]> {
+  const a = await start('a', { gossip: INTERVAL });
+  const b = await start('b', { gossip: { ...INTERVAL, peers: [a.url] } });
+  const c = await start('c', { gossip: { ...INTERVAL, peers: [a.url, b.url] } });
+  const members = [a, b, c];
+  for (const member of members) {
+    await member.ready();
+    await until(
+      () => /\nakamu_gossip_members 2\n/.test(member.metrics()),
+      () => member.lines.join('\n'),
+    );
+  }
+  // The first exchanges take long: what they run is compiled meanwhile.
+  for (const member of members) await new AcmeClient().register(member);
+  return members;
+}
+
+/** How many requests a node has handed on, by what came of it. */
+export function relays(member: Member): { readonly [outcome: string]: number } {
+  const found = member.metrics().matchAll(/relays_total\{outcome="([^"]+)"\} (\d+)/g);
+  return Object.fromEntries([...found].map(([, outcome, count]) => [outcome, Number(count)]));
+}
