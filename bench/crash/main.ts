@@ -5,7 +5,7 @@
 // Not shown by this: losing power. The kernel keeps what a killed process has written; that commits
 // are synced is shown by the tests of the database adapters.
 
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -33,6 +33,7 @@ const KILLED_WHILE_STARTING_PERCENT = 25;
 const PROCESS_KILLED_PERCENT = 25;
 /** Only catches a hang; the report shows how long recovery took. */
 const RECOVERY_LIMIT_MS = 60_000;
+const RECOVERY_LOG = /node: stopped acknowledging.*node: recovered/s;
 
 const options = readOptions();
 const report = new Report(options);
@@ -100,31 +101,32 @@ async function killProcess(): Promise<number> {
   return akamu.start();
 }
 
-/** Ends its connections on the server: it must say that it is not ready, and then be again. */
+/**
+ * Ends the node's database connections: it must notice and recover. The outage can be too short to
+ * see at /readyz, so the log is the evidence.
+ */
 async function killConnections(): Promise<number> {
   const startedMs = performance.now();
+  const logOffset = readFileSync(akamu.logFile, 'utf8').length;
   const killed = await database.kill();
   ledger.check(killed > 0, () => 'the server had no connection to its database');
-  const health = (): Promise<string | undefined> => akamu.unreadiness();
-  const why = await soon(health, (reason) => reason !== undefined);
-  ledger.check(
-    why !== undefined && /the database (?:failed|cannot be opened)/.test(why),
-    () => `without its database it said: ${why}`,
-  );
-  const later = await soon(health, (reason) => reason === undefined);
-  ledger.check(later === undefined, () => `it did not recover: ${later} ${akamu.logTail()}`);
+  const hasRecovered = async (): Promise<boolean> => {
+    const log = readFileSync(akamu.logFile, 'utf8').slice(logOffset);
+    return RECOVERY_LOG.test(log) && (await akamu.unreadiness()) === undefined;
+  };
+  const isBack = await eventually(hasRecovered);
+  ledger.check(isBack, () => `it did not recover: ${akamu.logTail()}`);
   if (!akamu.isRunning) await akamu.start();
   return performance.now() - startedMs;
 }
 
-/** What `ask` answers once that is as wanted, or in the end. */
-async function soon<T>(ask: () => Promise<T>, wanted: (answer: T) => boolean): Promise<T> {
+async function eventually(holds: () => Promise<boolean>): Promise<boolean> {
   const endMs = performance.now() + RECOVERY_LIMIT_MS;
-  for (;;) {
-    const answer = await ask();
-    if (wanted(answer) || performance.now() > endMs) return answer;
-    await sleep(2);
+  while (!(await holds())) {
+    if (performance.now() > endMs) return false;
+    await sleep(10);
   }
+  return true;
 }
 
 async function killWhileStarting(): Promise<void> {

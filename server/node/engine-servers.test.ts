@@ -92,10 +92,16 @@ for (const host of [POSTGRES, MARIADB]) {
         const client = new AcmeClient();
         await client.register(member);
         assert.is((await readiness(member)).status, 200);
-        assert.is(await database.kill(), 1);
-        const said = await reaches(member, 503);
-        assert.match(said, 'not ready: the database failed; recovering\n');
-        assert.match(said, `${host.kind}://`);
+        // The outage lasts 100 ms. A request could miss it; a shorter timer in this process cannot.
+        let [fault, reason] = [member.engine.fault, member.engine.reason];
+        const isDown = (): boolean => {
+          ({ fault, reason } = member.engine);
+          return fault !== undefined;
+        };
+        const [killed] = await Promise.all([database.kill(), until(isDown, () => 'still ready')]);
+        assert.is(killed, 1);
+        assert.is(fault, 'the database failed; recovering');
+        assert.match(reason!, `${host.kind}://`);
         await reaches(member, 200);
         await member.logged(/recovered/);
         assert.is((await client.post(member, client.kid)).status, 200);
@@ -109,7 +115,10 @@ for (const host of [POSTGRES, MARIADB]) {
         await database.seize(async () => {
           await reaches(member, 503);
           await member.logged(/cannot open the database/);
-          assert.match((await readiness(member)).text, 'another process has the database open');
+          const { status, text } = await readiness(member);
+          assert.is(status, 503);
+          assert.match(text, /^not ready: the database cannot be opened; trying again\n/);
+          assert.match(text, 'another process has the database open');
         });
         await reaches(member, 200);
       });

@@ -58,7 +58,7 @@ for (const host of [POSTGRES, MARIADB]) {
       assert.match(error.message, 'stop that process, or give this node its own [database] url');
       await store.commit(batchOf([sampleRecord('order', 'still-works', 1)]));
       await store.close();
-      const next = await database.open({ busyMs: 2_000 });
+      const next = await database.open({ busyMs: 30_000 });
       await next.check();
       await next.close();
     });
@@ -102,7 +102,7 @@ for (const host of [POSTGRES, MARIADB]) {
       network.cut();
       await refused;
       await store.close();
-      const next = await openAt({ ...database.server, ...network.address }, { busyMs: 2_000 });
+      const next = await openAt({ ...database.server, ...network.address }, { busyMs: 30_000 });
       await next.commit(commitOf(3));
       await next.close();
       network.close();
@@ -117,6 +117,8 @@ for (const host of [POSTGRES, MARIADB]) {
         assert.ok(found >= acknowledged, `acknowledged ${acknowledged}, found ${found}`);
         await requireWhole(store, found);
         acknowledged = found;
+        // However slow the machine is, each round has acknowledged commits to lose.
+        for (let i = 0; i < 2; i += 1) await store.commit(commitOf(++acknowledged));
         const killing = killAfter(database, 5 + 7 * round);
         for (;;) {
           const done = await store.commit(commitOf(acknowledged + 1)).then(
@@ -169,7 +171,7 @@ for (const host of [POSTGRES, MARIADB]) {
       }
       await store.close();
       // The server hears of it a moment after the client is done.
-      for (let i = 0; i < 100 && (await database.connections()) > 0; i += 1) await sleep(50);
+      for (let i = 0; i < 600 && (await database.connections()) > 0; i += 1) await sleep(50);
       assert.is(await database.connections(), 0);
     });
 

@@ -80,11 +80,19 @@ const LOCK_FACTS = 'DELETE FROM meta';
 
 /** As the adapter has it. */
 const LOCK_CLASS = 0x414b414d;
-/** How long a request for the lock takes to stand first in line. */
-const QUEUE_MS = 300;
+const QUEUE_LIMIT_MS = 30_000;
 
-async function seizeWith(lock: Promise<unknown>, kill: () => Promise<unknown>): Promise<void> {
-  await new Promise((resolve) => setTimeout(resolve, QUEUE_MS));
+/** Ends the holder's connection once our request for the lock is among the `waiting` rows. */
+async function seizeWith(
+  lock: Promise<unknown>,
+  waiting: () => Promise<unknown[]>,
+  kill: () => Promise<unknown>,
+): Promise<void> {
+  const endMs = performance.now() + QUEUE_LIMIT_MS;
+  while ((await waiting()).length === 0) {
+    if (performance.now() > endMs) throw new Error('the request for the lock was never queued');
+    await new Promise((resolve) => setTimeout(resolve, 20));
+  }
   await kill();
   await lock;
 }
@@ -110,8 +118,11 @@ async function createPostgres(base: string): Promise<TestDatabase> {
     }
   };
   await sql(`CREATE SCHEMA ${schema}`);
-  const mine = `FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE locktype = 'advisory'
-    AND granted AND objid::bigint = hashtext('${schema}')::bigint & 4294967295`;
+  const locks = `FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE locktype = 'advisory'
+    AND objid::bigint = hashtext('${schema}')::bigint & 4294967295`;
+  const mine = `${locks} AND granted`;
+  const kill = async (): Promise<number> =>
+    (await sql(`SELECT pg_terminate_backend(pid) ${mine}`)).length;
   return {
     url: url.href,
     server,
@@ -126,13 +137,13 @@ async function createPostgres(base: string): Promise<TestDatabase> {
       const client = await connect();
       const lock = `SELECT pg_advisory_lock(${LOCK_CLASS}, hashtext('${schema}'))`;
       try {
-        await seizeWith(client.query(lock), () => sql(`SELECT pg_terminate_backend(pid) ${mine}`));
+        await seizeWith(client.query(lock), () => sql(`SELECT pid ${locks} AND NOT granted`), kill);
         await work((text) => client.query(text));
       } finally {
         await client.end();
       }
     },
-    kill: async () => (await sql(`SELECT pg_terminate_backend(pid) ${mine}`)).length,
+    kill,
     connections: async () => Number((await sql(`SELECT count(*) ${mine}`))[0]![0]),
     dispose: async () => {
       await sql(`DROP SCHEMA ${schema} CASCADE`);
@@ -194,7 +205,10 @@ async function createMariadb(base: string): Promise<TestDatabase> {
     seize: async (work) => {
       const connection = await connect(name);
       try {
-        await seizeWith(connection.query(`SELECT GET_LOCK(${lockName}, 30)`), kill);
+        const waiting = `SELECT id FROM information_schema.processlist
+          WHERE id = ${connection.threadId} AND state = 'User lock'`;
+        const lock = connection.query(`SELECT GET_LOCK(${lockName}, 60)`);
+        await seizeWith(lock, () => run(root.database, waiting), kill);
         await work((text) => connection.query(text));
       } finally {
         await connection.end();
