@@ -12,7 +12,7 @@ const options = readOptions();
 const { files, leftOut } = options;
 const startMs = performance.now();
 const results: FileResult[] = [];
-const batches = schedule(files, readTimes(), availableParallelism() + 1);
+const batches = schedule(files, readTimes(), availableParallelism() + 2);
 await Promise.all(batches.map((batch) => runBatch(batch, options, report)));
 if (options.isRecording) recordTimes(new Map(results.map(({ file, secs }) => [file, secs])));
 summarize();
