@@ -13,9 +13,9 @@ import { CrashClient } from '../crash/client.ts';
 import { Examiner } from '../crash/examination.ts';
 import { Gate } from '../crash/gate.ts';
 import { Ledger } from '../crash/ledger.ts';
-import { Prng } from '../crash/prng.ts';
 import { startNameServer } from '../rig/dns.ts';
 import { freeStablePort } from '../rig/ports.ts';
+import { Prng } from '../rig/prng.ts';
 import { startResponder } from '../rig/responder.ts';
 import { atExit } from '../rig/scope.ts';
 import { conclude } from '../rig/verdict.ts';
@@ -161,14 +161,14 @@ async function examineAll(after: string, everything: boolean): Promise<void> {
   }
   try {
     settleMs.push(await cluster.settled(SETTLE_LIMIT_MS));
-    ledger.excuses = 'nothing';
+    ledger.tolerance = 'none';
     const touched = [...ledger.touched];
     for (const examiner of examiners) {
       for (const url of touched) ledger.touched.add(url);
       await examiner.examine({ everything, spent: gate.lastAccepted });
     }
   } catch (error) {
-    ledger.excuses = 'nothing';
+    ledger.tolerance = 'none';
     ledger.violations.push((error as Error).message);
   }
   for (const sight of ledger.excused.slice(shownExcused).slice(0, MAX_SHOWN))

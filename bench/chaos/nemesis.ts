@@ -6,23 +6,23 @@ import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Gate } from '../crash/gate.ts';
-import type { Excuses, Ledger } from '../crash/ledger.ts';
-import type { Prng } from '../crash/prng.ts';
+import type { Ledger, Tolerance } from '../crash/ledger.ts';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
+import type { Prng } from '../rig/prng.ts';
 import { type TestCluster, untilReady } from './cluster.ts';
 import type { DatabaseKind } from './databases.ts';
 
 interface Fault {
   readonly name: string;
   readonly weight: number;
-  /** Of what clients notice meanwhile; absent: all of it. */
-  readonly excuses?: Excuses;
+  /** What clients may notice during the fault; by default, even failed flows. */
+  readonly tolerance?: Tolerance;
   readonly strike: (nemesis: Nemesis) => Promise<string>;
 }
 
 const FAULTS: readonly Fault[] = [
-  { name: 'restart', weight: 25, excuses: 'nothing', strike: (nemesis) => nemesis.restart() },
-  { name: 'kill', weight: 30, excuses: 'sights', strike: (nemesis) => nemesis.kill([]) },
+  { name: 'restart', weight: 25, tolerance: 'none', strike: (nemesis) => nemesis.restart() },
+  { name: 'kill', weight: 30, tolerance: 'stale reads', strike: (nemesis) => nemesis.kill([]) },
   { name: 'kill all', weight: 5, strike: (nemesis) => nemesis.killAll() },
   { name: 'standstill', weight: 15, strike: (nemesis) => nemesis.standStill() },
   { name: 'one-way cut', weight: 15, strike: (nemesis) => nemesis.cutOneWay() },
@@ -65,12 +65,12 @@ export class Nemesis {
     this.#backups = backups;
   }
 
-  /** One of these faults from its beginning to its end; what was done. */
-  async strike(ledger: Pick<Ledger, 'excuses'>, names: readonly string[]): Promise<string> {
+  /** Injects and heals one of these faults, and returns a description of it. */
+  async strike(ledger: Pick<Ledger, 'tolerance'>, names: readonly string[]): Promise<string> {
     const faults = FAULTS.filter(({ name }) => names.includes(name));
     let at = this.#prng.between(0, faults.reduce((sum, { weight }) => sum + weight, 0) - 1);
     const fault = faults.find(({ weight }) => (at -= weight) < 0)!;
-    ledger.excuses = fault.excuses ?? 'flows too';
+    ledger.tolerance = fault.tolerance ?? 'failed flows';
     this.struck.set(fault.name, (this.struck.get(fault.name) ?? 0) + 1);
     return `${fault.name} ${await fault.strike(this)}`;
   }

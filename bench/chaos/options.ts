@@ -27,7 +27,7 @@ const USAGE = `Usage: npm run cluster -- [OPTIONS]
   --clients 10     so many at once
   --seconds 120    how long faults follow one another; 0: none
   --faults kill,restart
-                   only these; all if it is left out
+                   only these faults (default: all)
   --each           each fault once, instead of at random for --seconds
   --seed N         the same faults again
   --databases sqlite,postgres,mariadb

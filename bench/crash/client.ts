@@ -5,11 +5,11 @@
 
 import { X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Prng } from '../rig/prng.ts';
 import { type Answer, Session } from '../rig/session.ts';
 import { SigningKey } from '../rig/signing-key.ts';
 import { Ended, type Gate } from './gate.ts';
 import type { Account, Certificate, ChallengeBody, Ledger, Resource } from './ledger.ts';
-import type { Prng } from './prng.ts';
 
 export interface Surroundings {
   readonly directoryUrl: string;

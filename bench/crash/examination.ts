@@ -2,10 +2,10 @@
 // Invariant: it asks as the clients would, over HTTP, and compares with the ledger; it changes
 // nothing on the server.
 
+import type { Prng } from '../rig/prng.ts';
 import { Session, type SignedRequest, type Traffic } from '../rig/session.ts';
 import type { SigningKey } from '../rig/signing-key.ts';
 import type { Account, Certificate, Ledger } from './ledger.ts';
-import type { Prng } from './prng.ts';
 import { type RevocationList, readRevocationList } from './revocation-list.ts';
 
 /** What is to be looked at. */

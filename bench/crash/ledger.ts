@@ -66,8 +66,8 @@ export interface Certificate {
   revocation: 'none' | 'asked' | 'acknowledged';
 }
 
-/** `sights`: a client may see what is behind, but has to get to the end of what it does. */
-export type Excuses = 'nothing' | 'sights' | 'flows too';
+/** What clients may notice during a fault. Each level includes the ones before it. */
+export type Tolerance = 'none' | 'stale reads' | 'failed flows';
 
 export class Ledger {
   readonly accounts = new Map<string, Account>();
@@ -81,7 +81,7 @@ export class Ledger {
    * While parts of a cluster cannot speak with each other a client may be shown what is behind, or
    * nothing; what counts then is only what it was told. Such sights are noted and excused.
    */
-  excuses: Excuses = 'nothing';
+  tolerance: Tolerance = 'none';
   readonly excused: string[] = [];
   #checks = 0;
   readonly #isCluster: boolean;
@@ -109,13 +109,13 @@ export class Ledger {
     (this.#isExcusing ? this.excused : this.violations).push(what());
   }
 
-  /** A client has not got to the end of what it was doing. */
+  /** A client failed to complete its flow. */
   gaveUp(why: string): void {
-    (this.excuses === 'flows too' ? this.excused : this.violations).push(why);
+    (this.tolerance === 'failed flows' ? this.excused : this.violations).push(why);
   }
 
   get #isExcusing(): boolean {
-    return this.excuses !== 'nothing';
+    return this.tolerance !== 'none';
   }
 
   /** An acknowledged sight of an order or an authorization. */

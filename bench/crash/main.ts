@@ -12,6 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { AkamuProcess } from '../rig/akamu-process.ts';
 import { startNameServer } from '../rig/dns.ts';
 import { freeStablePort } from '../rig/ports.ts';
+import { Prng } from '../rig/prng.ts';
 import { startResponder } from '../rig/responder.ts';
 import { atExit } from '../rig/scope.ts';
 import { conclude } from '../rig/verdict.ts';
@@ -21,7 +22,6 @@ import { Examiner } from './examination.ts';
 import { Gate } from './gate.ts';
 import { Ledger } from './ledger.ts';
 import { readOptions } from './options.ts';
-import { Prng } from './prng.ts';
 import { Report } from './report.ts';
 
 /** How long the clients have the server before it is killed. */

@@ -6,9 +6,9 @@ import { mkdirSync } from 'node:fs';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
 import { type ClusterOptions, TestCluster } from '../chaos/cluster.ts';
-import { Prng } from '../crash/prng.ts';
 import { type AkamuOptions, AkamuProcess } from '../rig/akamu-process.ts';
 import { freeStablePorts } from '../rig/ports.ts';
+import { Prng } from '../rig/prng.ts';
 import type { DnsDesk } from './dns-desk.ts';
 
 export type ServerOptions = Pick<

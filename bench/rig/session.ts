@@ -41,7 +41,7 @@ export interface Traffic {
   answered?(tookMs: number): void;
   /** A request has to be made again. */
   troubled?(by: Trouble): void;
-  /** A cluster says badNonce also when the answer of another node was lost, or a balancer repeats. */
+  /** In a cluster, badNonce can also mean that a forwarded response was lost or a balancer retried. */
   readonly isCluster?: boolean;
 }
 

@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Prng } from '../../bench/crash/prng.ts';
+import { Prng } from '../../bench/rig/prng.ts';
 import { AcmeClient, type Reply } from '../testing/acme-client.ts';
 import { type Member, until } from '../testing/member.ts';
 import { withMembers } from '../testing/members.ts';

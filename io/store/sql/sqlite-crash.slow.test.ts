@@ -1,5 +1,6 @@
 // Promise 1 against sudden death: a child commits and acknowledges, is killed at a random moment,
-// and the reopened database holds all that was acknowledged, each commit whole.
+// and the reopened database holds all that was acknowledged, each commit whole. The rounds take
+// turns with the drivers, so each one also recovers the write-ahead log that another left behind.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -8,10 +9,12 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Prng } from '../../../bench/crash/prng.ts';
+import { Prng } from '../../../bench/rig/prng.ts';
 import type { Batch, Store } from '../store.ts';
 import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
+import { LOADED_DRIVERS } from '../testing/sqlite-drivers.ts';
 import { openSqlite } from './sqlite.ts';
+import type { SqliteDriver } from './sqlite-driver.ts';
 
 const ROUNDS = 15;
 const MOST_MS_ALIVE = 60;
@@ -29,12 +32,16 @@ function commitOf(seq: number): Batch {
   return batchOf([...added, counter], [], [['seq', `${seq}`]]);
 }
 
-async function commitUntilKilled(file: string): Promise<never> {
-  const store = await openSqlite(file);
+async function commitUntilKilled(file: string, driver: SqliteDriver): Promise<never> {
+  const store = await openSqlite(file, { driver });
   for (let seq = (await lastCommit(store)) + 1; ; seq += 1) {
     await store.commit(commitOf(seq));
     process.stdout.write(`${seq}\n`);
   }
+}
+
+function driverOf(round: number): SqliteDriver {
+  return LOADED_DRIVERS[round % LOADED_DRIVERS.length]!;
 }
 
 async function lastCommit(store: Store): Promise<number> {
@@ -42,8 +49,8 @@ async function lastCommit(store: Store): Promise<number> {
 }
 
 /** Starts a child, kills it a random while after its first answer; answers the last one it gave. */
-async function runAndKill(file: string): Promise<number> {
-  const child = spawn(process.execPath, [fileURLToPath(import.meta.url), CHILD, file], {
+async function runAndKill(file: string, driver: SqliteDriver): Promise<number> {
+  const child = spawn(process.execPath, [fileURLToPath(import.meta.url), CHILD, file, driver], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   let output = '';
@@ -88,9 +95,9 @@ test('a process killed at any moment has lost nothing that it acknowledged', asy
   try {
     let last = 0;
     for (let round = 0; round < ROUNDS; round += 1) {
-      const acknowledged = await runAndKill(file);
+      const acknowledged = await runAndKill(file, driverOf(round));
       assert.ok(acknowledged > last, 'the child got to commit');
-      const store = await openSqlite(file);
+      const store = await openSqlite(file, { driver: driverOf(round + 1) });
       try {
         last = await requireWhole(store, acknowledged);
       } finally {
@@ -102,5 +109,6 @@ test('a process killed at any moment has lost nothing that it acknowledged', asy
   }
 });
 
-if (process.argv[2] === CHILD) await commitUntilKilled(process.argv[3]!);
+if (process.argv[2] === CHILD)
+  await commitUntilKilled(process.argv[3]!, process.argv[4] as SqliteDriver);
 else test.run();
