@@ -2,9 +2,7 @@
 # Sourced; expects $root, $work and $clone.
 
 stage_limit_secs=${CI_STAGE_SECS:-2400}
-# A stage exits with this code, after a line that says why, if its input is not in the repository.
-export unavailable_code=77
-passed=0 failed=0 skipped=0
+passed=0 failed=0 skipped=0 unavailable=0
 succeeded=' ' times='' broken=()
 # The stages that run, by process: their names, their lanes, and when they began.
 declare -A names=() lanes=() began=()
@@ -97,9 +95,10 @@ finish_next() {
     echo "== output of $name:"
     cat "$work/$name.log"
   fi
-  if ((code == unavailable_code)); then
-    skipped=$((skipped + 1))
-    note "$name" "skipped: $(tail -n 1 "$work/$name.log")"
+  # A stage whose input is not in the repository prints this line and nothing else.
+  if ((code == 0)) && [[ $(<"$work/$name.log") == 'cannot run in a plain clone: '* ]]; then
+    skipped=$((skipped + 1)) unavailable=$((unavailable + 1))
+    note "$name" "$(<"$work/$name.log")"
   elif count_tests "$work/$name.log" && ((code == 0)); then
     passed=$((passed + 1))
     succeeded+="$name "
@@ -143,7 +142,8 @@ note() {
   times+=$line$'\n'
 }
 
-# Prints why stages failed, the times and the totals. Succeeds if no stage failed.
+# Prints why stages failed, the times and the totals. Fails if a stage failed or was left out
+# for any reason but a missing input.
 conclude() {
   local name
   for name in "${broken[@]}"; do
@@ -154,5 +154,5 @@ conclude() {
   printf '\n%s' "$times"
   printf 'total time: %d:%02d\n' $((SECONDS / 60)) $((SECONDS % 60))
   echo "$passed passed, $failed failed, $skipped skipped"
-  ((failed == 0))
+  ((failed == 0 && skipped == unavailable))
 }

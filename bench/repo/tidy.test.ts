@@ -30,7 +30,7 @@ const ROOMS: { readonly [top: string]: string } = {
   io: 'driver store channel identity config validate config/setting files crypto .',
   server: '. cli console welcome http admin duty records node peer issuance-log ca x509 host',
   sim: 'cli viewer mutants scenario . trace promise check actor world plan exhaustive lib',
-  bench: 'tests deploy benchmark interop chaos crash database load rig',
+  bench: 'repo tests deploy benchmark interop chaos crash database load rig',
 };
 
 /** The program joins the server with the simulator, which it loads only when that is asked for. */
@@ -143,7 +143,7 @@ test('every test file runs its tests, and none is left out in silence', () => {
   const found = TESTS.flatMap(({ path, text }) => {
     const wrong: string[] = [];
     if (!/\.run\(\)/.test(text)) wrong.push(`${path}: never runs`);
-    if (/\b(?:test|suite)\.(?:only|skip)\(/.test(text)) wrong.push(`${path}: only or skip`);
+    if (/\b(?:test|suite)\.(?:only|skip)\b/.test(text)) wrong.push(`${path}: only or skip`);
     if (/assert(?:\.ok)?\(true\)/.test(text)) wrong.push(`${path}: an assertion that cannot fail`);
     return wrong;
   });
@@ -172,6 +172,16 @@ test('every limit of the core is used', () => {
     });
   });
   assert.equal(unused, []);
+});
+
+test('the seeds of past bugs are where npm run scenarios looks, each with its bug', () => {
+  const lines = readFileSync(join(ROOT, 'scenarios/bugs/seeds.txt'), 'utf8').split('\n');
+  const runs = lines.filter((line) => !/^(?:#|$)/.test(line));
+  assert.ok(runs.length > 20, `${runs.length} seeds`);
+  assert.equal(
+    runs.filter((line) => !/^--seed \d+ .*# \S/.test(line)),
+    [],
+  );
 });
 
 test('every scenario says why it exists', () => {

@@ -1,10 +1,10 @@
 // Finds test files and decides which of them a command runs.
 // Invariant: the list comes from the sources, so a stale file in dist/ never runs.
 
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-const FOLDERS = ['bench', 'core', 'io', 'server', 'sim'];
+const NOT_SOURCE = /^(?:\..*|node_modules|dist(?:-.*)?|data|coverage)$/;
 
 export const SELECTIONS = ['quick', 'all', 'laws'] as const;
 export type Selection = (typeof SELECTIONS)[number];
@@ -27,9 +27,11 @@ export interface Chosen {
  * Throws for a pattern that selects nothing, so that a typo or a renamed file is noticed.
  */
 export function chooseTests(selection: Selection, patterns: readonly RegExp[]): Chosen {
-  const matching = findTests().filter((file) => {
-    return patterns.length === 0 || patterns.some((pattern) => matches(pattern, file));
-  });
+  const matching = findTests()
+    .toSorted()
+    .filter((file) => {
+      return patterns.length === 0 || patterns.some((pattern) => matches(pattern, file));
+    });
   const files = matching.filter(IS_SELECTED[selection]);
   const leftOut = matching.filter((file) => !files.includes(file));
   for (const pattern of patterns) {
@@ -45,10 +47,11 @@ export function compiledPath(file: string): string {
   return join('dist', file.replace(/ts$/, 'js'));
 }
 
-function findTests(): readonly string[] {
-  return FOLDERS.filter((folder) => existsSync(folder)).flatMap((folder) => {
-    const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort();
-    return names.filter((name) => name.endsWith('.test.ts')).map((name) => join(folder, name));
+function findTests(folder = '.'): readonly string[] {
+  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
+    const path = join(folder, entry.name);
+    if (entry.isDirectory()) return NOT_SOURCE.test(path) ? [] : findTests(path);
+    return path.endsWith('.test.ts') ? [path] : [];
   });
 }
 

@@ -24,7 +24,8 @@ const USAGE = `Usage: npm test -- [PATTERN...] [OPTIONS]           all but the s
 
   PATTERN    a regular expression; only test files whose path matches it run
   --seed N   the seed of all property tests (default: 1)
-  --runs N   how many random cases to try for each CRDT law
+  --runs N   random cases for each CRDT law, and for every other property
+             that has no number of its own
   --record   update the times by which test files are scheduled`;
 
 /** Reads the arguments of this process, and exits if they are invalid. */

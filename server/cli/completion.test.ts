@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { skip } from '../../core/testing/skip.ts';
 import { COMMANDS } from './commands.ts';
 import { SHELLS, type Shell } from './shells.ts';
 import { runCommand } from './testing/command.ts';
@@ -50,35 +51,34 @@ words=(akamu ${words.map(quoted).join(' ')}); CURRENT=$#words; PREFIX=$words[-1]
 };
 
 for (const shell of Object.keys(SHELLS) as Shell[]) {
-  const isInstalled = spawnSync(shell, ['-c', 'true']).status === 0;
-  const title = `${shell} offers commands, options, values and files`;
-  (isInstalled ? test : test.skip)(
-    isInstalled ? title : `${title}: it is not installed`,
-    async () => {
-      const directory = mkdtempSync(join(tmpdir(), 'akamu-completion-'));
-      try {
-        writeFileSync(join(directory, FILES), '');
-        const { code, out } = await runCommand(['completion', shell]);
-        assert.is(code, 0);
-        writeFileSync(join(directory, 'script'), out);
-        for (const [words, offered] of LINES) {
-          const how = {
-            cwd: directory,
-            encoding: 'utf8',
-            env: { ...process.env, HOME: directory },
-          };
-          const { stdout, stderr } = spawnSync(shell, ['-c', ASK[shell](words)], how as never);
-          const lines = String(stdout)
-            .split('\n')
-            .map((line) => line.split('\t')[0]!);
-          const found = lines.filter((line) => line !== '').sort();
-          assert.equal(found, [...offered].sort(), `${words.join(' ')}: ${stderr}`);
-        }
-      } finally {
-        rmSync(directory, { recursive: true });
+  if (spawnSync(shell, ['-c', 'true']).status !== 0) {
+    skip(test, `completion in ${shell}`, 'it is not installed');
+    continue;
+  }
+  test(`${shell} offers commands, options, values and files`, async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'akamu-completion-'));
+    try {
+      writeFileSync(join(directory, FILES), '');
+      const { code, out } = await runCommand(['completion', shell]);
+      assert.is(code, 0);
+      writeFileSync(join(directory, 'script'), out);
+      for (const [words, offered] of LINES) {
+        const how = {
+          cwd: directory,
+          encoding: 'utf8',
+          env: { ...process.env, HOME: directory },
+        };
+        const { stdout, stderr } = spawnSync(shell, ['-c', ASK[shell](words)], how as never);
+        const lines = String(stdout)
+          .split('\n')
+          .map((line) => line.split('\t')[0]!);
+        const found = lines.filter((line) => line !== '').sort();
+        assert.equal(found, [...offered].sort(), `${words.join(' ')}: ${stderr}`);
       }
-    },
-  );
+    } finally {
+      rmSync(directory, { recursive: true });
+    }
+  });
 }
 
 test('a shell that is not known is refused with those that are', async () => {

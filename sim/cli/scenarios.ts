@@ -18,12 +18,13 @@ const SEEDS_FILE = 'scenarios/bugs/seeds.txt';
 const USAGE_CODE = 1;
 
 interface Case {
-  readonly path: string;
+  /** What the words on the command line are looked for in. */
+  readonly searchText: string;
   readonly name: string;
-  readonly replay: () => Told;
+  readonly replay: () => Outcome;
 }
 
-interface Told {
+interface Outcome {
   readonly mark: 'ok' | 'FAIL' | 'new' | 'bad';
   readonly text: string;
   readonly code: number;
@@ -37,8 +38,8 @@ function main(argv: readonly string[]): number {
     process.stderr.write(`there is no flag ${unknown}; there is --rewrite\n`);
     return USAGE_CODE;
   }
-  const cases = [...scenarioCases(isRewriting), ...seedCases()].filter(({ path }) => {
-    return wanted.length === 0 || wanted.some((part) => spaced(path).includes(spaced(part)));
+  const cases = [...scenarioCases(isRewriting), ...seedCases()].filter(({ searchText }) => {
+    return wanted.length === 0 || wanted.some((part) => spaced(searchText).includes(spaced(part)));
   });
   if (cases.length === 0) {
     process.stderr.write(`no scenario has ${wanted.join(' or ')} in its path\n`);
@@ -56,7 +57,11 @@ function main(argv: readonly string[]): number {
 
 function scenarioCases(isRewriting: boolean): readonly Case[] {
   return filesUnder(FOLDER).map((path) => {
-    return { path, name: nameOf(path), replay: () => replayScenario(path, isRewriting) };
+    return {
+      searchText: path,
+      name: nameOf(path),
+      replay: () => replayScenario(path, isRewriting),
+    };
   });
 }
 
@@ -68,13 +73,17 @@ function seedCases(): readonly Case[] {
     const args = line.split('#')[0]!.match(/\S+/g);
     if (args === null) return [];
     const name = `bugs/seeds ${args.join(' ')}`;
-    const replay = (): Told => replaySeed(args, `${SEEDS_FILE}:${index + 1}`);
-    return [{ path: `${SEEDS_FILE} ${name}`, name, replay }];
+    const replay = (): Outcome => replaySeed(args, `${SEEDS_FILE}:${index + 1}`);
+    return [{ searchText: `${SEEDS_FILE} ${name}`, name, replay }];
   });
 }
 
-function replaySeed(args: readonly string[], where: string): Told {
-  const bad = (why: string): Told => ({ mark: 'bad', text: `${where}: ${why}`, code: USAGE_CODE });
+function replaySeed(args: readonly string[], where: string): Outcome {
+  const bad = (why: string): Outcome => ({
+    mark: 'bad',
+    text: `${where}: ${why}`,
+    code: USAGE_CODE,
+  });
   const parsed = readArguments(args);
   if (typeof parsed === 'string') return bad(parsed);
   const { values, flags, overrides } = parsed;
@@ -87,7 +96,7 @@ function replaySeed(args: readonly string[], where: string): Told {
   return { mark: 'ok', text: figuresText(events, performance.now() - startMs), code };
 }
 
-function replayScenario(file: string, isRewriting: boolean): Told {
+function replayScenario(file: string, isRewriting: boolean): Outcome {
   const text = readFileSync(file, 'utf8');
   const startMs = performance.now();
   try {
@@ -101,14 +110,14 @@ function replayScenario(file: string, isRewriting: boolean): Told {
       if (isNew) writeFileSync(file, renewed);
       judged = judge(readScenario(renewed, file), cast);
     }
-    return told(judged, isNew, performance.now() - startMs);
+    return outcomeOf(judged, isNew, performance.now() - startMs);
   } catch (error) {
     if (!(error instanceof ScenarioError)) throw error;
     return { mark: 'bad', text: error.message, code: USAGE_CODE };
   }
 }
 
-function told({ complaint, result }: Judged, isNew: boolean, hostMs: number): Told {
+function outcomeOf({ complaint, result }: Judged, isNew: boolean, hostMs: number): Outcome {
   const figures = figuresText(result.events, hostMs);
   if (complaint === undefined) return { mark: isNew ? 'new' : 'ok', text: figures, code: 0 };
   const code = EXIT_CODES[result.verdict] || EXIT_CODES.safety;
