@@ -20,5 +20,5 @@ export function readCommandLine<T>(usage: string, read: (args: readonly string[]
 export function integerOption(name: string, text: string, low: number, high: number): number {
   const value = Number(text);
   if (/^\d+$/.test(text) && value >= low && value <= high) return value;
-  throw new Error(`--${name} is an integer from ${low} to ${high}, not "${text}"`);
+  throw new Error(`--${name} must be an integer from ${low} to ${high}, not "${text}"`);
 }

@@ -2,7 +2,7 @@
 // Invariant: the list comes from the sources, so a stale file in dist/ never runs.
 
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 
 const NOT_SOURCE = /^(?:\..*|node_modules|dist(?:-.*)?|data|coverage)$/;
 
@@ -26,7 +26,7 @@ export interface Chosen {
  * The selection's test files below the working directory; with patterns, only those that match one.
  * Throws for a pattern that selects nothing, so that a typo or a renamed file is noticed.
  */
-export function chooseTests(selection: Selection, patterns: readonly RegExp[]): Chosen {
+export function chooseTests(selection: Selection, patterns: readonly string[]): Chosen {
   const matching = findTests()
     .toSorted()
     .filter((file) => {
@@ -37,8 +37,8 @@ export function chooseTests(selection: Selection, patterns: readonly RegExp[]): 
   for (const pattern of patterns) {
     if (files.some((file) => matches(pattern, file))) continue;
     const isElsewhere = leftOut.some((file) => matches(pattern, file));
-    const hint = isElsewhere ? ' in this command; use npm run test:all' : '';
-    throw new Error(`no test file matches ${pattern}${hint}`);
+    const hint = isElsewhere ? ` among the ${selection} tests; use npm run test:all` : '';
+    throw new Error(`no test file matches "${pattern}"${hint}`);
   }
   return { files, leftOut };
 }
@@ -55,7 +55,8 @@ function findTests(folder = '.'): readonly string[] {
   });
 }
 
-/** A pattern may name the source or the compiled file. */
-function matches(pattern: RegExp, file: string): boolean {
-  return pattern.test(file) || pattern.test(file.replace(/ts$/, 'js'));
+/** A pattern is a path in any spelling, or an expression for the source or the compiled file. */
+function matches(pattern: string, file: string): boolean {
+  if (`${resolve(file)}/`.startsWith(`${resolve(pattern)}/`)) return true;
+  return [file, file.replace(/ts$/, 'js')].some((path) => new RegExp(pattern).test(path));
 }

@@ -44,7 +44,8 @@ test('each way for a file to fail is reported, and the other files still run', (
   const { status, stdout } = runOn({ ...failing, 'io/z.test.ts': PASSING });
   assert.is(status, 1);
   assert.match(stdout, 'Error: cannot load');
-  assert.match(stdout, `\nFailed:\n  ${Object.keys(failing).join('\n  ')}\n\n`);
+  const commands = Object.keys(failing).map((file) => `  npm test -- ${file} --seed 1\n`);
+  assert.match(stdout, `\nFailed; to run again:\n${commands.join('')}\n`);
   assert.match(stdout, /\n1 passed, 5 failed, 0 skipped\n$/);
 });
 
@@ -65,9 +66,9 @@ test('the summary names skipped suites and slow files, which only test:all runs'
 });
 
 test('a pattern that matches nothing is an error, even next to one that matches', () => {
-  const { status, stderr } = runOn({ 'io/a.test.ts': PASSING }, 'io/a', 'renamed');
+  const { status, stderr } = runOn({ 'io/a.test.ts': PASSING }, './io/a.test.ts', 'renamed');
   assert.is(status, 2);
-  assert.match(stderr, /^no test file matches \/renamed\/\n/);
+  assert.match(stderr, /^no test file matches "renamed"\n/);
 });
 
 test('properties try the same cases in every run, unless --seed or --runs is given', () => {

@@ -27,11 +27,17 @@ function summarize(): void {
   const failed = new Set(results.filter(({ failed }) => failed > 0).map(({ file }) => file));
   printList('Skipped:', skipped.map((line) => line.slice('skipped: '.length)).sort());
   if (options.selection === 'quick') printList('Slow tests, run by npm run test:all:', leftOut);
-  printList('Failed:', [...failed].sort());
+  printList('Failed; to run again:', [...failed].sort().map(replayCommand));
   const secs = ((performance.now() - startMs) / 1000).toFixed(1);
   console.log(`\nfiles: ${files.length}, seed: ${options.seed}, time: ${secs} s`);
   const sum = (name: keyof Counts): number => results.reduce((n, result) => n + result[name], 0);
   conclude({ passed: sum('passed'), failed: sum('failed'), skipped: sum('skipped') });
+}
+
+function replayCommand(file: string): string {
+  const { selection, seed, runs } = options;
+  const command = selection === 'all' ? 'npm run test:all' : 'npm test';
+  return `${command} -- ${file} --seed ${seed}${runs === undefined ? '' : ` --runs ${runs}`}`;
 }
 
 function printList(title: string, lines: readonly string[]): void {

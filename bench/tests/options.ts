@@ -20,12 +20,12 @@ export interface Options extends PropertyOptions, Chosen {
 
 const USAGE = `Usage: npm test -- [PATTERN...] [OPTIONS]           all but the slow tests
        npm run test:all -- [PATTERN...] [OPTIONS]   all tests
-       npm run test:laws -- [OPTIONS]               the CRDT property tests
+       npm run test:laws -- [PATTERN...] [OPTIONS]  the CRDT property tests
 
-  PATTERN    a regular expression; only test files whose path matches it run
+  PATTERN    a path, or a regular expression for the paths of test files
   --seed N   the seed of all property tests (default: 1)
   --runs N   random cases for each CRDT law, and for every other property
-             that has no number of its own
+             that does not set its own count
   --record   update the times by which test files are scheduled`;
 
 /** Reads the arguments of this process, and exits if they are invalid. */
@@ -45,11 +45,10 @@ function parseOptions(args: readonly string[]): Options {
     },
   });
   const selection = SELECTIONS.find((name) => name === values.select);
-  if (selection === undefined) throw new Error(`--select is one of ${SELECTIONS.join(', ')}`);
-  const patterns = positionals.map((text) => new RegExp(text));
+  if (selection === undefined) throw new Error(`--select must be one of ${SELECTIONS.join(', ')}`);
   return {
     selection,
-    ...chooseTests(selection, patterns),
+    ...chooseTests(selection, positionals),
     seed: integerOption('seed', values.seed, 0, 0x7fff_ffff),
     runs: values.runs === undefined ? undefined : integerOption('runs', values.runs, 1, 1e9),
     isRecording: values.record,

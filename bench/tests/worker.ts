@@ -12,7 +12,7 @@ declare const UVU_QUEUE: unknown[];
 
 const [options = '', ...files] = process.argv.slice(2);
 const { seed, runs }: PropertyOptions = JSON.parse(options);
-configureGlobal({ seed, ...(runs !== undefined && { numRuns: runs }) });
+configureGlobal({ seed, includeErrorInReport: true, ...(runs !== undefined && { numRuns: runs }) });
 
 for (const file of files) {
   await run([{ name: file, file: resolve(compiledPath(file)) }]);

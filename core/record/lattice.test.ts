@@ -56,15 +56,15 @@ for (const [name, values] of Object.entries(VALUES)) {
   test(`${name}: values are valid, the laws hold, and leq is the order of the join`, () => {
     fc.assert(
       fc.property(values, values, values, (a, b, c) => {
-        assert.ok(lattice.validate(a) && lattice.validate(lattice.join(a, b)));
-        assert.ok(sameJson(lattice.join(a, b), lattice.join(b, a)));
-        assert.ok(sameJson(lattice.join(a, a), a));
+        assert.ok(lattice.validate(a) && lattice.validate(lattice.join(a, b)), 'not valid');
+        assert.ok(sameJson(lattice.join(a, b), lattice.join(b, a)), 'not commutative');
+        assert.ok(sameJson(lattice.join(a, a), a), 'not idempotent');
         const [left, right] = [
           lattice.join(lattice.join(a, b), c),
           lattice.join(a, lattice.join(b, c)),
         ];
-        assert.ok(sameJson(left, right));
-        assert.is(lattice.leq(a, b), sameJson(lattice.join(a, b), b));
+        assert.ok(sameJson(left, right), 'not associative');
+        assert.is(lattice.leq(a, b), sameJson(lattice.join(a, b), b), 'leq disagrees with join');
       }),
       runs(1000),
     );

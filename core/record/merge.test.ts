@@ -28,16 +28,19 @@ for (const kind of [...KINDS, 'kind-of-tomorrow' as Kind]) {
   const known = KINDS.includes(kind) ? kind : 'lease';
   const fields = fieldsOf(known).map((content) => formed(kind, content));
   const join = (a: Fields, b: Fields): Fields => joinFields(kind, a, b);
-  const same = (a: Fields, b: Fields): void => {
-    assert.ok(sameJson(a as Json, b as Json), `${JSON.stringify(a)}\n${JSON.stringify(b)}`);
+  const same = (a: Fields, b: Fields, law: string): void => {
+    assert.ok(
+      sameJson(a as Json, b as Json),
+      `not ${law}:\n${JSON.stringify(a)}\n${JSON.stringify(b)}`,
+    );
   };
 
   test(`${kind}: join is commutative, associative and idempotent`, () => {
     fc.assert(
       fc.property(fields, fields, fields, (a, b, c) => {
-        same(join(a, b), join(b, a));
-        same(join(join(a, b), c), join(a, join(b, c)));
-        same(join(a, a), a);
+        same(join(a, b), join(b, a), 'commutative');
+        same(join(join(a, b), c), join(a, join(b, c)), 'associative');
+        same(join(a, a), a, 'idempotent');
       }),
       RUNS,
     );

@@ -207,7 +207,7 @@ const history = fc.tuple(fc.integer({ min: 2, max: 4 }), fc.constantFrom(1, 2, 3
 test('replicas never cover what they do not hold, and end up the same', () => {
   fc.assert(
     fc.property(history, (drawn) => void run(...drawn)),
-    { ...runs(250), includeErrorInReport: true },
+    runs(250),
   );
 });
 

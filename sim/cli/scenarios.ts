@@ -16,6 +16,10 @@ import { trySeed } from './seed.ts';
 const FOLDER = 'scenarios';
 const SEEDS_FILE = 'scenarios/bugs/seeds.txt';
 const USAGE_CODE = 1;
+const USAGE = `Usage: npm run scenarios -- [WORDS...] [--rewrite]
+
+  WORDS      replay only those whose name, seed or bug description has them
+  --rewrite  regenerate golden traces`;
 
 interface Case {
   /** What the words on the command line are looked for in. */
@@ -31,18 +35,22 @@ interface Outcome {
 }
 
 function main(argv: readonly string[]): number {
+  if (argv.includes('--help')) {
+    printLine(USAGE);
+    return 0;
+  }
   const isRewriting = argv.includes('--rewrite');
   const wanted = argv.filter((word) => !word.startsWith('--'));
   const unknown = argv.find((word) => word.startsWith('--') && word !== '--rewrite');
   if (unknown !== undefined) {
-    process.stderr.write(`there is no flag ${unknown}; there is --rewrite\n`);
+    process.stderr.write(`there is no flag ${unknown}\n\n${USAGE}\n`);
     return USAGE_CODE;
   }
   const cases = [...scenarioCases(isRewriting), ...seedCases()].filter(({ searchText }) => {
     return wanted.length === 0 || wanted.some((part) => spaced(searchText).includes(spaced(part)));
   });
   if (cases.length === 0) {
-    process.stderr.write(`no scenario has ${wanted.join(' or ')} in its path\n`);
+    process.stderr.write(`no scenario matches "${wanted.join('" or "')}"\n`);
     return USAGE_CODE;
   }
   const codes = cases.map(({ name, replay }) => {
@@ -74,7 +82,7 @@ function seedCases(): readonly Case[] {
     if (args === null) return [];
     const name = `bugs/seeds ${args.join(' ')}`;
     const replay = (): Outcome => replaySeed(args, `${SEEDS_FILE}:${index + 1}`);
-    return [{ searchText: `${SEEDS_FILE} ${name}`, name, replay }];
+    return [{ searchText: `${SEEDS_FILE} ${name} ${line}`, name, replay }];
   });
 }
 

@@ -81,11 +81,16 @@ export class Chromium {
 
   static async start(program: string): Promise<Chromium> {
     const browser = new Chromium(program);
-    const { targetId } = await browser.call('Target.createTarget', { url: 'about:blank' });
-    const attached = await browser.call('Target.attachToTarget', { targetId, flatten: true });
-    browser.#session = attached['sessionId'];
-    for (const domain of ['Page', 'Runtime', 'Log']) await browser.call(`${domain}.enable`);
-    return browser;
+    try {
+      const { targetId } = await browser.call('Target.createTarget', { url: 'about:blank' });
+      const attached = await browser.call('Target.attachToTarget', { targetId, flatten: true });
+      browser.#session = attached['sessionId'];
+      for (const domain of ['Page', 'Runtime', 'Log']) await browser.call(`${domain}.enable`);
+      return browser;
+    } catch (error) {
+      await browser.close();
+      throw error;
+    }
   }
 
   async goTo(url: string): Promise<void> {
