@@ -16,8 +16,8 @@ const IMPORT = /^(?:import|export)\b[^;]*?\bfrom '([^']+)'|\bimport\('([^']+)'\)
 const paths = packedPaths();
 const program = paths.filter((path) => PROGRAM.test(path));
 
-test('a package has the compiled program, the systemd unit and the example configuration', () => {
-  const others = paths.filter((path) => !PROGRAM.test(path));
+test('a package has the compiled program, the docs, the systemd unit and the example configuration', () => {
+  const others = paths.filter((path) => !PROGRAM.test(path) && !/^docs\/[\w-]+\.md$/.test(path));
   assert.equal(others.sort(), [
     'LICENSE',
     'README.md',
@@ -25,6 +25,7 @@ test('a package has the compiled program, the systemd unit and the example confi
     'deploy/akamu.service',
     'package.json',
   ]);
+  assert.ok(paths.includes('docs/operating.md'), 'the page that the unit refers to');
   assert.ok(program.includes('dist/server/main.js'), 'the command');
   assert.ok(program.includes('dist/server/console/script/main.js'), 'the web console');
   assert.ok(program.includes('dist/sim/cli/main.js'), 'the simulator');
@@ -56,10 +57,10 @@ test('the lock file tells npm not to compile better-sqlite3', () => {
   assert.is(
     packages['node_modules/better-sqlite3'].gypfile,
     false,
-    'npm removes "gypfile": false whenever it rewrites package-lock.json. Without it, "npm ci" runs ' +
-      'node-gyp and silently drops better-sqlite3 on machines that have no build tools. ' +
-      'Fix: add "gypfile": false to the entry "node_modules/better-sqlite3" in package-lock.json, ' +
-      'or run "git checkout package-lock.json" if you did not mean to change any dependency.',
+    `npm removes "gypfile": false whenever it rewrites package-lock.json.
+    Without it, npm ci silently drops better-sqlite3 where there is no compiler.
+    Fix: add "gypfile": false to "node_modules/better-sqlite3" in that file, or
+    run "git checkout package-lock.json" if no dependency was meant to change.`,
   );
 });
 
@@ -70,7 +71,7 @@ test('the lock file tells npm not to compile better-sqlite3', () => {
 function packedPaths(): readonly string[] {
   const folder = mkdtempSync(join(tmpdir(), 'akamu-package-'));
   try {
-    for (const name of ['dist', 'deploy', 'README.md', 'LICENSE', 'akamu.example.toml']) {
+    for (const name of ['dist', 'deploy', 'docs', 'README.md', 'LICENSE', 'akamu.example.toml']) {
       cpSync(join(ROOT, name), join(folder, name), { recursive: true });
     }
     for (const name of ['prod.toml', 'key.pem', 'dist/akamu.db', 'dist/server/notes.txt']) {
