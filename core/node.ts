@@ -239,8 +239,12 @@ export class Node {
     const keep = put.length > LIMITS.bulkRecords ? 'pass' : 'write';
     const { rules, mail } = this.#held.policy;
     const counts = rules !== undefined || mail !== undefined;
-    // Before anything is written: that can drive out of a small cache what was read for this.
-    const fresh = new Set(counts ? put.filter((record) => !this.#cache.get(record)) : []);
+    // A merge has looked up each record, so a new one is known to be absent. Replication also
+    // rewrites records that it read by range, which are not cached but are not new either.
+    const isNew = (record: Record): boolean =>
+      tx.outcome === undefined ? !this.#cache.get(record) : this.#cache.get(record) === null;
+    // Decided before anything is written, which can evict these entries from a small cache.
+    const fresh = new Set(counts ? put.filter(isNew) : []);
     for (const record of put) {
       this.#cache[keep](record);
       this.#recent?.[keep](record);

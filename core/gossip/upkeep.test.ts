@@ -2,6 +2,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { GossipOptions } from '../cluster/cluster.ts';
 import { LIMITS } from '../contract/limits.ts';
+import type { JsonObject } from '../lib/json.ts';
 import { DAY_MS } from '../lib/time.ts';
 import { first, last } from '../record/lattice.ts';
 import type { Record } from '../record/record.ts';
@@ -93,15 +94,14 @@ function uncounted(rig: Rig): ReadonlyMap<string, string> {
 
 const KEY = last(undefined, '000000000001-0000-gone', { jwk: {}, thumbprint: 't', spkiHash: 's' });
 
-test('what a vanished node left in part becomes known to all, after a while', () => {
-  const cluster = new Cluster(['a', 'b']);
-  const a = cluster.rig('a');
+/** A node sends an account in a delta that is not its last, and vanishes. */
+function leaveBehind(a: Rig, made: JsonObject): Record {
   const ask = a.effects.findLast((effect) => effect.kind === 'ask');
   assert.ok(ask?.kind === 'ask');
   const account: Record = {
     kind: 'account',
     id: 'left-behind',
-    fields: { made: first('000000000001-0000-gone', {}), status: 'valid', key: KEY },
+    fields: { made: first('000000000001-0000-gone', made), status: 'valid', key: KEY },
     dot: { origin: 'gone.1', seq: 7 },
   };
   const none = { since: null, known: null, floor: new Map(), complete: null, listing: null };
@@ -110,6 +110,13 @@ test('what a vanished node left in part becomes known to all, after a while', ()
   const push = pageToJson({ ...none, ...rest, records: [account] });
   a.submit({ kind: 'asked', exchange: 9999, from: 'gone', ask: ask.ask, push });
   a.outbox.length = 0;
+  return account;
+}
+
+test('what a vanished node left in part becomes known to all, after a while', () => {
+  const cluster = new Cluster(['a', 'b']);
+  const a = cluster.rig('a');
+  const account = leaveBehind(a, {});
   assert.ok(a.database.has('account/left-behind'));
   assert.is(replicaOf(a).ahead.get('gone.1'), 7);
   cluster.run(50);
@@ -118,6 +125,28 @@ test('what a vanished node left in part becomes known to all, after a while', ()
   assert.is(replicaOf(a).ahead.size, 0);
   assert.ok(marksOf(a).includes('records were settled'));
   assert.equal(cluster.rig('b').record('account', 'left-behind').fields, account.fields);
+});
+
+test('an adopted record does not count against rate limits as a new one', () => {
+  const rules = {
+    excluded: {},
+    bindings: new Map(),
+    accounts: new Map(),
+    clientAccountsPerHour: 1,
+  };
+  const cluster = new Cluster(['a', 'b'], { policy: { rules } });
+  const before = cluster.rig('a');
+  leaveBehind(before, { client: '10.0.0.1', createdMs: before.now.wallMs });
+  // A restart empties the counts and the cache, and the partition keeps b from filling the cache.
+  cluster.split(['a'], ['b']);
+  cluster.restart('a', { database: before.database, facts: before.facts });
+  const a = cluster.rig('a');
+  cluster.run(130);
+  assert.ok(marksOf(a).includes('records were settled'));
+  const request = a.request.bind(a);
+  a.request = (web, ...rest) => request({ ...web, client: '10.0.0.1' }, ...rest);
+  assert.is(new Client(a).register().status, 201);
+  assert.is(new Client(a).register().status, 429);
 });
 
 test('tombstones are purged when they are old by all clocks, but never those of nodes', () => {
