@@ -3,9 +3,9 @@
 
 import type { Held } from './acme/held.ts';
 import { noteEntry } from './acme/logged-order.ts';
+import type { Record } from './crdt/record.ts';
 import type { Now } from './lib/time.ts';
-import { certificateMade, rung } from './object/records.ts';
-import type { Record } from './record/record.ts';
+import { certificateSpec, storedStatus } from './object/records.ts';
 
 /** `keep`: as the cache has it. `isNew`: there was no such record here before, as far as that matters. */
 export function derive(
@@ -20,5 +20,5 @@ export function derive(
   if (record.kind === 'order') noteEntry(keeper, record, now.monoMs);
   if (record.kind !== 'certificate') return;
   keeper?.log.lacks(record.id, now.monoMs);
-  if (rung(record, 'status') === 'revoked') lists.outdate(certificateMade(record).ca);
+  if (storedStatus(record, 'status') === 'revoked') lists.outdate(certificateSpec(record).ca);
 }

@@ -1,43 +1,48 @@
 // The handler of each kind of input that works on records, and what a handler can come to.
 // Invariant: a handler sees the node only through its transaction and what is held beside records.
 
-import { administerCa, createBinding } from './acme/administer.ts';
-import { administerCaFiles } from './acme/ca-files.ts';
 import { concludeValidation } from './acme/challenge.ts';
-import { doChore, takeOver } from './acme/chores.ts';
+import { administerCa, createBinding } from './acme/commands.ts';
 import { noteCompromises } from './acme/compromise.ts';
 import { concludeList } from './acme/crl.ts';
 import { concludeIssuance, requestProven } from './acme/finalize.ts';
 import type { Held } from './acme/held.ts';
+import { doChore, takeOver } from './acme/jobs.ts';
 import { takeProvenOrders } from './acme/logged-order.ts';
 import { takeMailReply } from './acme/mail-reply.ts';
-import { recordOwnCertificate } from './acme/own-certificate.ts';
-import { administerRecalls } from './acme/recall.ts';
 import { handleRequest } from './acme/routes.ts';
-import type { Cluster, PeerResult } from './cluster/cluster.ts';
+import { appendAudit } from './audit/module.ts';
+import { administerCaFiles } from './ca/files.ts';
+import { recordOwnCertificate } from './ca/own-certificate.ts';
 import { administer } from './cluster/commands.ts';
-import { isDuty, takeDuty } from './cluster/duty.ts';
-import { noteNotices } from './cluster/notices.ts';
+import { type ClientRequest, hearOf, newsKey } from './cluster/forwarding.ts';
+import { leave } from './cluster/leave.ts';
 import { takeRedemption, toldKey } from './cluster/redeem.ts';
-import { type ClientRequest, hearOf, newsKey } from './cluster/relay.ts';
-import { answerRedemption } from './cluster/spend.ts';
+import { answerRedemption } from './cluster/redeem-issuer.ts';
+import { isDuty, takeDuty } from './cluster/singleton.ts';
 import type { WebResponse } from './contract/effect.ts';
-import { type Chore, type CLUSTER_CHORES, type Input, isClusterChore } from './contract/input.ts';
+import {
+  type CLUSTER_CHORES,
+  type Input,
+  isClusterChore,
+  type JobInput,
+} from './contract/input.ts';
 import { LIMITS } from './contract/limits.ts';
-import { answerAsk, callPeer, REFUSED, takePage, takePush } from './gossip/exchange.ts';
-import { announce, loadMembers, takeIntroduction } from './gossip/introduction.ts';
-import { countPage, purgePage, settleStuck } from './gossip/upkeep.ts';
-import { doLogChore, handleLog, isLogChore, lapseSlot } from './issuance-log/inputs.ts';
+import type { RecordKey } from './crdt/record.ts';
+import { stall } from './crdt/replica.ts';
+import type { Gossip, PeerResult } from './gossip/gossip.ts';
+import { announce, loadMembers, takeIntroduction } from './gossip/handshake.ts';
+import { countPage, purgePage, settleStuck } from './gossip/maintenance.ts';
+import { answerAsk, callPeer, REFUSED, takePage, takePush } from './gossip/session.ts';
+import { doLogChore, handleLog, isLogChore, lapseSlot } from './issuance-log/module.ts';
 import { logStatus } from './issuance-log/status.ts';
-import { leave } from './leave.ts';
 import { assert, unreachable } from './lib/assert.ts';
+import { noteNotices } from './notifications/sent.ts';
 import { flushBacklog } from './object/audit-trail.ts';
-import { appendAudit } from './operator/audit.ts';
-import { administerOperators } from './operator/operators.ts';
-import { noteOperators, tokenlessAccess } from './operator/tokenless.ts';
-import type { RecordKey } from './record/record.ts';
-import { stall } from './replica/replica.ts';
-import type { Transaction } from './step/transaction.ts';
+import { administerOperators } from './operators/operators.ts';
+import { noteOperators, tokenlessAccess } from './operators/tokenless.ts';
+import { administerRecalls } from './revocation/recall.ts';
+import type { Transaction } from './runtime/transaction.ts';
 
 /** Waited for by chores only, which pause so. */
 const INDEXING: RecordKey = { kind: 'index', id: '' };
@@ -56,7 +61,7 @@ export interface Result {
 export function handle(
   tx: Transaction,
   held: Held,
-  cluster: Cluster | undefined,
+  cluster: Gossip | undefined,
   input: Input,
   unready: string | undefined,
 ): Result {
@@ -73,9 +78,9 @@ export function handle(
       noteCompromises(tx, input.unnoted ?? []);
       concludeList(tx, held.lists, input.ca, input.number, input.der);
       return {};
-    case 'administer':
+    case 'command':
       return command(tx, held, cluster, unready, input);
-    case 'chore':
+    case 'job':
       if (mustPause(tx, held, input)) return { wait: { key: INDEXING, ms: LIMITS.indexPauseMs } };
       if (isLogChore(input)) {
         return { next: doLogChore(tx, held.keeper, input, unready === undefined) };
@@ -84,7 +89,7 @@ export function handle(
     case 'unreachable':
       tx.advance({ state: stall(tx.replica, input.peer), put: [], remove: [] });
       return {};
-    case 'lapse':
+    case 'lease-expired':
       if (isDuty(input.record)) return {};
       if (!lapseSlot(tx, held.keeper, held.leases, input.record)) takeOver(tx, held, input.record);
       return {};
@@ -99,9 +104,9 @@ export function handle(
       );
       return handleLog(tx, held.keeper, cluster, input, unready === undefined);
     case 'call':
-    case 'asked':
-    case 'told':
-    case 'introduced':
+    case 'sync-request':
+    case 'sync-response':
+    case 'handshake':
     case 'relayed':
     case 'unrelayed':
     case 'redeem-asked':
@@ -112,7 +117,7 @@ export function handle(
     case 'loaded':
     case 'abandon':
     case 'configure':
-    case 'unintroduced':
+    case 'handshake-failed':
     case 'tick':
       throw new Error(`${input.kind} is the node's own`);
     default:
@@ -121,12 +126,12 @@ export function handle(
 }
 
 /** What is learned after a start is in no hurry: until it is whole the database is asked. */
-function mustPause(tx: Transaction, { keeper }: Held, { chore, afterId }: Chore): boolean {
+function mustPause(tx: Transaction, { keeper }: Held, { job: chore, afterId }: JobInput): boolean {
   if (chore === 'log-walk') return !tx.memory.waited || keeper?.log.backlog.isFull === true;
   if (tx.memory.waited) return false;
   if (chore === 'keys') return afterId.includes(' ');
   // Without a digest nothing can be compared.
-  return afterId !== '' && (chore === 'index' || (chore === 'count' && tx.replica.isCounted));
+  return afterId !== '' && (chore === 'index' || (chore === 'count' && tx.replica.hasDigest));
 }
 
 function request(tx: Transaction, held: Held, input: ClientRequest): Result {
@@ -138,9 +143,9 @@ function request(tx: Transaction, held: Held, input: ClientRequest): Result {
 function command(
   tx: Transaction,
   held: Held,
-  cluster: Cluster | undefined,
+  cluster: Gossip | undefined,
   unready: string | undefined,
-  { command: wanted, by }: Extract<Input, { kind: 'administer' }>,
+  { command: wanted, by }: Extract<Input, { kind: 'command' }>,
 ): Result {
   switch (wanted.kind) {
     case 'status':
@@ -192,9 +197,9 @@ type PeerInput = Extract<
   {
     kind:
       | 'call'
-      | 'asked'
-      | 'told'
-      | 'introduced'
+      | 'sync-request'
+      | 'sync-response'
+      | 'handshake'
       | 'relayed'
       | 'unrelayed'
       | 'redeem-asked'
@@ -204,7 +209,7 @@ type PeerInput = Extract<
 >;
 
 /** What comes from other nodes, or goes to them. */
-function handlePeer(tx: Transaction, held: Held, cluster: Cluster, input: PeerInput): Result {
+function handlePeer(tx: Transaction, held: Held, cluster: Gossip, input: PeerInput): Result {
   const { membership } = cluster;
   // A removed node gossips no more, whatever is still under way.
   if (membership.isRemoved) return {};
@@ -213,14 +218,14 @@ function handlePeer(tx: Transaction, held: Held, cluster: Cluster, input: PeerIn
     case 'call':
       callPeer(tx, cluster, input);
       return {};
-    case 'asked':
+    case 'sync-request':
       return asked(tx, cluster, input);
-    case 'told': {
+    case 'sync-response': {
       const exchanged = takePage(tx, cluster, input.from, input.page);
       tx.notify(toldKey(input.from));
       return { peer: { ...exchanged, name: input.from, isAnswer: true } };
     }
-    case 'introduced':
+    case 'handshake':
       takeIntroduction(tx, membership, input.url, input.descriptor);
       return {};
     case 'relayed':
@@ -241,14 +246,14 @@ function handlePeer(tx: Transaction, held: Held, cluster: Cluster, input: PeerIn
 
 /** Nothing that a removed node says is taken in; a call to it may have ended with this. */
 function ignored(input: Extract<PeerInput, { readonly from: string }>): Result {
-  if (input.kind !== 'told') return {};
+  if (input.kind !== 'sync-response') return {};
   return { peer: { ...REFUSED, name: input.from, isAnswer: true } };
 }
 
 function asked(
   tx: Transaction,
-  cluster: Cluster,
-  input: Extract<Input, { kind: 'asked' }>,
+  cluster: Gossip,
+  input: Extract<Input, { kind: 'sync-request' }>,
 ): Result {
   const peer = { name: input.from, isAnswer: false };
   const { exchange, from, ask, push } = input;
@@ -275,20 +280,20 @@ function blamed(tx: Transaction, result: Result): Result {
 function doChoreOf(
   tx: Transaction,
   held: Held,
-  cluster: Cluster | undefined,
-  chore: Chore,
-): Chore | undefined {
-  if (chore.chore === 'purge') {
+  cluster: Gossip | undefined,
+  chore: JobInput,
+): JobInput | undefined {
+  if (chore.job === 'purge') {
     return purgePage(tx, cluster?.tombstoneTtlMs ?? LIMITS.tombstoneTtlMs, chore);
   }
-  if (chore.chore === 'ready') {
+  if (chore.job === 'ready') {
     flushBacklog(tx);
     noteOperators(tx);
     return undefined;
   }
   if (!isClusterChore(chore)) return doChore(tx, held, chore);
   assert(cluster !== undefined, 'a chore of clusters');
-  const name: (typeof CLUSTER_CHORES)[number] = chore.chore;
+  const name: (typeof CLUSTER_CHORES)[number] = chore.job;
   switch (name) {
     case 'members':
       return loadMembers(tx, cluster.membership, chore);

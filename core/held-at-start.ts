@@ -1,19 +1,19 @@
 // What a node holds besides its records when it starts: nothing of the past, only what it was made
 // of. Invariant: everything here can be lost with the process.
 
-import { KEY_KINDS } from './acme/chores.ts';
+import { CrlCache } from './acme/crl-cache.ts';
 import type { Held } from './acme/held.ts';
-import { RevocationLists } from './acme/revocation-lists.ts';
-import type { Cluster } from './cluster/cluster.ts';
+import { KEY_KINDS } from './acme/jobs.ts';
 import { LIMITS } from './contract/limits.ts';
 import type { Policy } from './contract/policy.ts';
 import type { Primitives } from './contract/primitives.ts';
+import { KINDS } from './crdt/schema.ts';
+import type { Gossip } from './gossip/gossip.ts';
 import { IssuanceLog } from './issuance-log/issuance-log.ts';
-import type { Keeper } from './issuance-log/work.ts';
+import type { LogReplica } from './issuance-log/work.ts';
 import { Rates } from './object/rates.ts';
 import { ReusableAuthorizations } from './object/reuse.ts';
-import { KINDS } from './record/schema.ts';
-import { Cache } from './step/cache.ts';
+import { Cache } from './runtime/cache.ts';
 import { NonceBook, type NonceIdentity } from './web/nonce.ts';
 
 export interface HeldOptions {
@@ -21,7 +21,7 @@ export interface HeldOptions {
   readonly node: string;
   readonly policy: Policy;
   readonly nonces: NonceIdentity;
-  /** Under which secrets in records are sealed: 32 octets, the same on every node. */
+  /** Under which secrets in records are sealed: 32 bytes, the same on every node. */
   readonly sealingKey: Uint8Array;
   readonly primitives: Primitives;
   readonly limits?: { readonly [N in 'cacheRecords' | 'nonceWindow' | 'parkedInputs']?: number };
@@ -35,7 +35,7 @@ export function cacheAtStart(records: number, isNew: boolean, isAlone: boolean):
 /** `cluster` is undefined for a node that works alone. */
 export function heldAtStart(
   { node, policy, nonces, sealingKey, primitives, limits }: HeldOptions,
-  cluster: Cluster | undefined,
+  cluster: Gossip | undefined,
 ): Held {
   const { nonceWindow = LIMITS.nonceWindow } = limits ?? {};
   return {
@@ -43,7 +43,7 @@ export function heldAtStart(
     policy,
     nonces: new NonceBook(nonces, primitives, nonceWindow, LIMITS.nonceLifetimeMs),
     reusable: new ReusableAuthorizations(LIMITS.reusableAuthorizations, LIMITS.reusableFilterBits),
-    lists: new RevocationLists(),
+    lists: new CrlCache(),
     rates: new Rates(LIMITS.rates),
     leases: cluster?.leases,
     sealingKey,
@@ -63,9 +63,9 @@ export function configured(held: Held, policy: Policy, node: string): Held {
 function keeperOf(
   { log }: Policy,
   node: string,
-  cluster: Cluster | undefined,
-  before: Keeper | undefined,
-): Keeper | undefined {
+  cluster: Gossip | undefined,
+  before: LogReplica | undefined,
+): LogReplica | undefined {
   if (log === undefined) return undefined;
   if (before?.log.policy.id !== log.id) return { log: new IssuanceLog(log), node, cluster };
   before.log.policy = log;

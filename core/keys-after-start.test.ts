@@ -4,7 +4,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { LIMITS } from './contract/limits.ts';
-import type { Record } from './record/record.ts';
+import type { Record } from './crdt/record.ts';
 import { Client } from './testing/client.ts';
 import { Cluster } from './testing/cluster.ts';
 import type { Rig } from './testing/rig.ts';

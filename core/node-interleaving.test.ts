@@ -1,8 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { IssueRequest } from './contract/issuance.ts';
-import type { Record } from './record/record.ts';
-import { SCHEMA } from './record/schema.ts';
+import type { Record } from './crdt/record.ts';
+import { SCHEMA } from './crdt/schema.ts';
 import { Client, type JsonBody, path, type Reply, read } from './testing/client.ts';
 import { type Draw, generator, pick } from './testing/mutation.ts';
 import { encodeCsr, plainIssue, Rig } from './testing/rig.ts';

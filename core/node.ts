@@ -5,36 +5,42 @@
 // Invariant: state changes only in commit, and every change is in a persist effect before the
 // answer that shows it. Never here: what any input means (handlers), IO of any kind.
 
-import { backgroundChores, START_CHORES, SWEEP_CHORES, WATCH_CHORES } from './acme/chores.ts';
 import type { Held } from './acme/held.ts';
+import { backgroundChores, START_CHORES, SWEEP_CHORES, WATCH_CHORES } from './acme/jobs.ts';
 import { asksForRecords } from './acme/routes.ts';
-import { Cluster, type GossipOptions } from './cluster/cluster.ts';
 import { lags } from './cluster/commands.ts';
-import type { ClientRequest } from './cluster/relay.ts';
+import type { ClientRequest } from './cluster/forwarding.ts';
 import type { Effect, HandedBack } from './contract/effect.ts';
-import type { Chore, Input } from './contract/input.ts';
+import type { Input, JobInput } from './contract/input.ts';
 import { LIMITS } from './contract/limits.ts';
+import { follow, HLC_ZERO, type HlcState, nextTimestamp } from './crdt/hlc.ts';
+import { changedMetadata } from './crdt/metadata.ts';
+import { Recent } from './crdt/recent.ts';
+import { isLocal, NO_EVENT, type Record } from './crdt/record.ts';
+import {
+  type Change,
+  type ReplicaState,
+  reincarnate,
+  storedVector,
+  write,
+} from './crdt/replica.ts';
+import { beginScrub } from './crdt/scrub.ts';
 import { derive } from './derived.ts';
 import type { Gauges } from './gauges.ts';
+import { ExpiryClock } from './gossip/expiry-clock.ts';
+import { Gossip, type GossipOptions } from './gossip/gossip.ts';
 import { nextIncarnation } from './gossip/incarnation.ts';
-import { SweepClock } from './gossip/sweep-clock.ts';
 import { handle, type Result } from './handle.ts';
 import { cacheAtStart, configured, type HeldOptions, heldAtStart } from './held-at-start.ts';
-import { noticeLoss } from './issuance-log/inputs.ts';
+import { noticeLoss } from './issuance-log/module.ts';
 import { stoppedLog } from './issuance-log/status.ts';
 import type { Now } from './lib/time.ts';
-import { tagOf } from './object/maker.ts';
-import { HAD_OPERATOR } from './operator/tokenless.ts';
-import { follow, HLC_ZERO, type HlcState, nextStamp } from './record/hlc.ts';
-import { isLocal, NO_EVENT, type Record } from './record/record.ts';
-import { beginCount } from './replica/count.ts';
-import { changedFacts } from './replica/facts.ts';
-import { Recent } from './replica/recent.ts';
-import { type Change, heldOf, type ReplicaState, reincarnate, write } from './replica/replica.ts';
-import type { Cache } from './step/cache.ts';
-import { Loads } from './step/loads.ts';
-import { forgetRows, freshMemory, Miss, Transaction, Unasked } from './step/transaction.ts';
-import { type Job, WaitingRoom } from './step/waiting-room.ts';
+import { tagOf } from './object/creator.ts';
+import { HAD_OPERATOR } from './operators/tokenless.ts';
+import type { Cache } from './runtime/cache.ts';
+import { Loads } from './runtime/loads.ts';
+import { forgetRows, freshMemory, Miss, NeedsBarrier, Transaction } from './runtime/transaction.ts';
+import { type Task, WaitingRoom } from './runtime/waiting-room.ts';
 import { busyResponse } from './web/answer.ts';
 
 export interface NodeOptions extends HeldOptions {
@@ -52,33 +58,33 @@ export class Node {
   #held: Held;
   #clock: HlcState = HLC_ZERO;
   #replica: ReplicaState;
-  readonly #cluster: Cluster | undefined;
+  readonly #cluster: Gossip | undefined;
   readonly #loads: Loads;
   readonly #waiting = new WaitingRoom();
-  readonly #startChores: readonly Chore['chore'][];
+  readonly #startChores: readonly JobInput['job'][];
   #startChoresLeft: number;
-  readonly #background: readonly Chore['chore'][];
+  readonly #background: readonly JobInput['job'][];
   #wasReady = false;
   #sweepAtMonoMs = 0;
-  #sweepClock: SweepClock | undefined;
+  #sweepClock: ExpiryClock | undefined;
   #wakeAtMonoMs = Number.POSITIVE_INFINITY;
   #now: Now = { wallMs: 0, monoMs: 0 };
   #effects: Effect[] = [];
-  #runnable: Job[] = [];
+  #runnable: Task[] = [];
 
   constructor(options: NodeOptions) {
     this.#options = options;
     this.#replica = options.replica;
     const { gossip, node, nonces, primitives } = options;
-    this.#cluster = gossip && new Cluster(gossip, node, nonces.boot, primitives.sha256);
+    this.#cluster = gossip && new Gossip(gossip, node, nonces.boot, primitives.sha256);
     this.#startChores = gossip ? [...START_CHORES, 'members'] : START_CHORES;
     this.#startChoresLeft = this.#startChores.length;
     const cacheRecords = options.limits?.cacheRecords ?? LIMITS.cacheRecords;
-    const isNew = heldOf(options.replica).size === 0;
+    const isNew = storedVector(options.replica).size === 0;
     this.#background = backgroundChores(isNew || gossip !== undefined);
     this.#cache = cacheAtStart(cacheRecords, isNew, gossip === undefined);
     const recentRecords = Math.ceil(cacheRecords / LIMITS.cachePerRecent);
-    this.#recent = gossip && new Recent(recentRecords, heldOf(options.replica));
+    this.#recent = gossip && new Recent(recentRecords, storedVector(options.replica));
     this.#loads = new Loads(this.#cache);
     this.#held = heldAtStart(options, this.#cluster);
   }
@@ -127,7 +133,7 @@ export class Node {
         if (this.#cluster !== undefined) this.#takeIncarnation();
         this.#startAll(this.#startChores, this.#now.wallMs);
         this.#startAll(this.#background, this.#now.wallMs);
-        this.#sweepClock = new SweepClock(LIMITS.sweepCautionMs, this.#now.monoMs);
+        this.#sweepClock = new ExpiryClock(LIMITS.sweepCautionMs, this.#now.monoMs);
         this.#sweepAtMonoMs = this.#now.monoMs + LIMITS.sweepIntervalMs;
         return;
       case 'loaded':
@@ -146,7 +152,7 @@ export class Node {
         this.#cluster?.failed(input.peer, this.#now.monoMs);
         this.#start(input);
         return;
-      case 'unintroduced':
+      case 'handshake-failed':
         this.#cluster?.membership.missed(input.url, input.reason, this.#now.monoMs);
         return;
       case 'tick':
@@ -194,7 +200,7 @@ export class Node {
     this.#runnable.push({ input, memory: freshMemory(input, this.#now), loads: 0, missed: [] });
   }
 
-  #run(job: Job): void {
+  #run(job: Task): void {
     const { unready } = this;
     const tx = new Transaction(
       {
@@ -203,7 +209,7 @@ export class Node {
         cache: this.#cache,
         recent: this.#recent,
         replica: this.#replica,
-        isAlone: this.#cluster === undefined,
+        isSingleNode: this.#cluster === undefined,
         isReady: unready === undefined,
         tag: this.#cluster === undefined ? '' : tagOf(this.#options.node),
         nextStamp: () => this.#nextStamp(),
@@ -221,7 +227,7 @@ export class Node {
     this.#finish(job, result);
   }
 
-  #finish(job: Job, { response, wait, next, peer }: Result): void {
+  #finish(job: Task, { response, wait, next, peer }: Result): void {
     if (response !== undefined && 'request' in job.input) {
       this.#effects.push({ kind: 'respond', request: job.input.request, response });
     }
@@ -231,7 +237,7 @@ export class Node {
     const then = peer && this.#cluster?.followUp(peer, this.#now.monoMs);
     if (then !== undefined) this.#start(then);
     if (next !== undefined) this.#start(next);
-    else if (job.input.kind === 'chore' && this.#startChores.includes(job.input.chore)) {
+    else if (job.input.kind === 'job' && this.#startChores.includes(job.input.job)) {
       this.#startChoresLeft--;
     }
   }
@@ -274,11 +280,11 @@ export class Node {
     if (tx.outcome !== undefined) this.#followStamps(put);
     for (const record of local)
       this.#cache[local.length > LIMITS.fewRecords ? 'pass' : 'write'](record);
-    const facts = changedFacts(this.#replica, state);
+    const facts = changedMetadata(this.#replica, state);
     this.#replica = state;
     if (put.length + forget.length + facts.size + local.length > 0) {
-      const own = local.length > 0 && { local, besideKey: tx.besideKey };
-      this.#effects.push({ kind: 'persist', records: put, forget, facts, ...own });
+      const own = local.length > 0 && { local, sidecar: tx.sidecar };
+      this.#effects.push({ kind: 'persist', records: put, forget, metadata: facts, ...own });
     }
     if (tx.outcome !== undefined && keeper !== undefined) noticeLoss(keeper, facts);
     if (this.#isNews(tx, put)) this.#cluster?.rounds.hurry(this.#now.monoMs);
@@ -330,8 +336,8 @@ export class Node {
     if (this.#cluster !== undefined) this.#startAll(['external-accounts'], this.#now.wallMs);
   }
 
-  #startAll(chores: readonly Chore['chore'][], nowMs: number): void {
-    for (const chore of chores) this.#start({ kind: 'chore', chore, nowMs, afterId: '' });
+  #startAll(chores: readonly JobInput['job'][], nowMs: number): void {
+    for (const chore of chores) this.#start({ kind: 'job', job: chore, nowMs, afterId: '' });
   }
 
   /**
@@ -339,11 +345,11 @@ export class Node {
    * the newest, or a backup, or a copy that runs elsewhere, nobody can tell before it writes.
    */
   #takeIncarnation(): void {
-    const counted = beginCount(this.#replica);
+    const counted = beginScrub(this.#replica);
     const state = reincarnate(counted, nextIncarnation(counted, this.#options.node));
-    const facts = changedFacts(this.#replica, state);
+    const facts = changedMetadata(this.#replica, state);
     this.#replica = state;
-    this.#effects.push({ kind: 'persist', records: [], forget: [], facts });
+    this.#effects.push({ kind: 'persist', records: [], forget: [], metadata: facts });
   }
 
   /** Begins and ends waves of asks, and wakes who waited for them. */
@@ -357,8 +363,8 @@ export class Node {
   }
 
   /** A handler was stopped: its job waits for records, or for what other members have. */
-  #park(job: Job, reason: unknown): void {
-    if (!(reason instanceof Miss || reason instanceof Unasked)) throw reason;
+  #park(job: Task, reason: unknown): void {
+    if (!(reason instanceof Miss || reason instanceof NeedsBarrier)) throw reason;
     if (this.#refuseWhenFull(job)) return;
     if (reason instanceof Miss) {
       this.#effects.push(this.#loads.begin(job, reason, this.#replica));
@@ -384,7 +390,7 @@ export class Node {
   }
 
   /** Turns a request away when too many wait already; never work the node owes itself. */
-  #refuseWhenFull({ input }: Job): boolean {
+  #refuseWhenFull({ input }: Task): boolean {
     const parked = this.#loads.size + this.#waiting.size;
     const most = this.#options.limits?.parkedInputs ?? LIMITS.parkedInputs;
     if (input.kind !== 'request' || parked < most) return false;
@@ -408,7 +414,7 @@ export class Node {
   }
 
   #nextStamp(): string {
-    const [stamp, clock] = nextStamp(this.#clock, this.#now.wallMs, this.#options.node);
+    const [stamp, clock] = nextTimestamp(this.#clock, this.#now.wallMs, this.#options.node);
     this.#clock = clock;
     return stamp;
   }

@@ -1,5 +1,5 @@
 // What the core gets of the host: its clocks, and unpredictable bytes.
-// Invariant: monotonic time never goes back, wall time may; no octet is handed out twice.
+// Invariant: monotonic time never goes back, wall time may; no byte is handed out twice.
 
 import { randomFillSync } from 'node:crypto';
 import type { Now } from '../core/lib/time.ts';
@@ -14,7 +14,7 @@ const BLOCK = 8192;
 let block = new Uint8Array(0);
 let used = 0;
 
-/** `length` fresh octets, at most a block. */
+/** `length` fresh bytes, at most a block. */
 export function entropy(length: number): Uint8Array {
   if (used + length > block.length) {
     block = randomFillSync(new Uint8Array(BLOCK));

@@ -1,14 +1,14 @@
-// What agreeing costs: rounds until all nodes hold a write, messages for a write, octets of a round
+// What agreeing costs: rounds until all nodes hold a write, messages for a write, bytes of a round
 // in which nothing happened. The bounds of rounds are those that push-pull gossip keeps in theory
 // and by measurement (one peer a round: 4 rounds for 5 nodes, 5 for 10 at the 99th percentile).
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../core/lib/json.ts';
-import { ACTORS, CHECKERS } from './cast.ts';
 import { SECOND } from './lib/clock.ts';
 import { type Options, quiet } from './plan/options.ts';
 import type { Decision } from './plan/plan.ts';
+import { ACTORS, CHECKERS } from './registry.ts';
 import { run } from './run.ts';
 import type { Observation } from './world/observation.ts';
 
@@ -16,8 +16,8 @@ const INTERVAL_MS = 1000;
 /** By then all nodes have met. */
 const WRITE_US = 15 * SECOND;
 /** Sealing, headers and compression are the channel's; here it is what is said. */
-const IDLE_OCTETS = 500;
-const IDLE_OCTETS_PER_NODE = 40;
+const IDLE_BYTES = 500;
+const IDLE_BYTES_PER_NODE = 40;
 
 /** A certificate when all is quiet and everybody knows everybody, and all that was seen of it. */
 function watch(
@@ -77,7 +77,7 @@ function gossip(
     if (observation.atUs < fromUs || observation.atUs >= toUs) return [];
     const { content } = observation.message;
     if (content.kind === 'ask') {
-      return [{ kind: 'ask', text: JSON.stringify([content.ask, content.push] as Json) }];
+      return [{ kind: 'send-sync', text: JSON.stringify([content.ask, content.push] as Json) }];
     }
     return content.kind === 'page' ? [{ kind: 'page', text: JSON.stringify(content.page) }] : [];
   });
@@ -124,26 +124,26 @@ test('writes that come together reach each peer in one exchange', () => {
   const nodes = 4;
   const seen = watch({ nodes }, 3);
   const pushes = gossip(seen, WRITE_US, WRITE_US + 20 * SECOND).filter(({ kind, text }) => {
-    return kind === 'ask' && !text.endsWith(',null]');
+    return kind === 'send-sync' && !text.endsWith(',null]');
   });
   const steps = seen.filter((observation) => {
-    const isOwn = observation.kind === 'step' && observation.input.kind !== 'told';
+    const isOwn = observation.kind === 'step' && observation.input.kind !== 'sync-response';
     const isPersist = isOwn && observation.effects.some(({ kind }) => kind === 'persist');
     return isPersist && observation.atUs >= WRITE_US && observation.atUs < WRITE_US + 20 * SECOND;
   });
   assert.ok(pushes.length > 0 && pushes.length <= steps.length * (nodes - 1), `${pushes.length}`);
 });
 
-test('a round in which nothing happened costs some hundred octets a peer', () => {
+test('a round in which nothing happened costs some hundred bytes a peer', () => {
   const nodes = 5;
   const seen = watch({ nodes }, 2);
   const messages = gossip(seen, WRITE_US - 10 * SECOND, WRITE_US);
   const rounds = 10_000 / INTERVAL_MS;
-  const exchanges = messages.filter(({ kind }) => kind === 'ask').length;
+  const exchanges = messages.filter(({ kind }) => kind === 'send-sync').length;
   // Each node asks each other one, up to a fifth sooner than the interval.
   assert.ok(exchanges <= rounds * 1.3 * nodes * (nodes - 1), `${exchanges} exchanges`);
   const largest = Math.max(...messages.map(({ text }) => text.length));
-  assert.ok(largest <= IDLE_OCTETS + IDLE_OCTETS_PER_NODE * nodes, `${largest} octets`);
+  assert.ok(largest <= IDLE_BYTES + IDLE_BYTES_PER_NODE * nodes, `${largest} bytes`);
 });
 
 test.run();

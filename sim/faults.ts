@@ -10,7 +10,7 @@ import type {
   ReloadDecision,
   RestoreDecision,
 } from './plan/plan.ts';
-import type { Universe } from './universe.ts';
+import type { Simulation } from './simulation.ts';
 import { withLog } from './world/build.ts';
 import { Disk, type DiskImage, damaged } from './world/disk.ts';
 import type { Machine } from './world/machine.ts';
@@ -22,11 +22,11 @@ import { withoutLimits } from './world/rules.ts';
 const BOUNDARY_PATIENCE_US = 2_000_000;
 
 export class Faults {
-  readonly #world: Universe;
+  readonly #world: Simulation;
   readonly #ends = new Set<Timer>();
   readonly #backups = new Map<RestoreDecision, DiskImage>();
 
-  constructor(world: Universe) {
+  constructor(world: Simulation) {
     this.#world = world;
   }
 

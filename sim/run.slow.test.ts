@@ -1,18 +1,18 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { goesAhead } from '../core/contract/effect.ts';
-import { keyText, type Record } from '../core/record/record.ts';
-import { defaultPlan } from './cast.ts';
+import { keyText, type Record } from '../core/crdt/record.ts';
 import type { Checker, Finding } from './check/checker.ts';
 import type { Result } from './check/verdict.ts';
 import { planFaults } from './plan/faults.ts';
 import { quiet, resolve } from './plan/options.ts';
 import { type Decision, type Plan, planOf } from './plan/plan.ts';
-import { type Cast, run } from './run.ts';
+import { defaultPlan } from './registry.ts';
+import { run, type Setup } from './run.ts';
 import { firstClients, planFlows } from './testing/first-client.ts';
 import type { Changes, CrashPoint, Observation } from './world/observation.ts';
 
-const CAST: Cast = { actors: [firstClients], checkers: [] };
+const CAST: Setup = { actors: [firstClients], checkers: [] };
 /** Everything that stops and starts processes, and nothing else. */
 const ROUGH = quiet({
   nodes: 3,
@@ -117,18 +117,28 @@ const LOSSES: string[] = [];
 const EARLY: string[] = [];
 const COUNTS = { crashes: 0, lostChanges: 0, starts: 0, visible: 0 };
 
-const EFFECTS = ['persist', 'respond', 'load', 'validate', 'issue', 'wake', 'ask', 'tell', 'mark'];
+const EFFECTS = [
+  'persist',
+  'respond',
+  'load',
+  'validate',
+  'issue',
+  'wake',
+  'send-sync',
+  'reply',
+  'mark',
+];
 const WANTED_POINTS: readonly string[] = [
   ...['idle', 'commit', 'durable'],
-  ...['respond', 'load', 'ask', 'tell'].map((kind) => `visible ${kind}`),
+  ...['respond', 'load', 'send-sync', 'reply'].map((kind) => `visible ${kind}`),
   ...EFFECTS.map((kind) => `effect ${kind}`),
 ];
-const LEAST_SEEDS = 5;
-const MOST_SEEDS = 60;
+const MIN_SEEDS = 5;
+const MAX_SEEDS = 60;
 
 const missingPoints = (): readonly string[] => WANTED_POINTS.filter((at) => !POINTS.has(at));
-for (let seed = 1; seed <= MOST_SEEDS; seed++) {
-  if (seed > LEAST_SEEDS && missingPoints().length === 0) break;
+for (let seed = 1; seed <= MAX_SEEDS; seed++) {
+  if (seed > MIN_SEEDS && missingPoints().length === 0) break;
   const [losses, order] = [lossWatch(), orderWatch((text) => EARLY.push(text))];
   watch(seed, (seen) => {
     if (seen.kind === 'crash') POINTS.add(pointText(seen.point));
@@ -143,7 +153,7 @@ test('crashes fall before every effect, around commits, before what is visible, 
 
 test('a build that does not wait for the disk shows what it then loses', () => {
   let early = 0;
-  const build: NonNullable<Cast['build']> = (sound) => ({ ...sound, waitsForDisk: false });
+  const build: NonNullable<Setup['build']> = (sound) => ({ ...sound, waitsForDisk: false });
   const order = orderWatch((text) => {
     early++;
     assert.ok(text.length > 0);

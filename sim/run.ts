@@ -11,14 +11,14 @@ import { Faults } from './faults.ts';
 import { SECOND } from './lib/clock.ts';
 import { cheapCrypto, type SimCrypto } from './lib/crypto.ts';
 import { type Decision, type Fault, happens, type Plan } from './plan/plan.ts';
+import { Simulation } from './simulation.ts';
 import { Recorder, type TraceSink } from './trace/recorder.ts';
-import { Universe } from './universe.ts';
 import { soundBuild } from './world/build.ts';
-import type { Build } from './world/stage.ts';
+import type { Build } from './world/environment.ts';
 import type { Actor, ActorFactory } from './world/world.ts';
 
 /** Who takes part in a run and who looks on. */
-export interface Cast {
+export interface Setup {
   readonly actors: readonly ActorFactory[];
   readonly checkers: readonly CheckerFactory[];
   readonly traceSink?: TraceSink;
@@ -29,7 +29,7 @@ export interface Cast {
   /** Stops after so many events, to look at what led there. */
   readonly maxEvents?: number;
   /** Stops after so many violations. */
-  readonly mostViolations?: number;
+  readonly maxViolations?: number;
 }
 
 /** How often the liveness phase looks whether it is over. */
@@ -50,16 +50,16 @@ const FAULTS: ReadonlySet<Decision['kind']> = new Set<Fault['kind']>([
   'return',
 ]);
 
-export function run(plan: Plan, cast: Cast): Result {
+export function run(plan: Plan, cast: Setup): Result {
   const { options, seed } = plan;
   const recorder = new Recorder(
     options.liars > 0 ? cast.checkers.filter((make) => !make().believesPeers) : cast.checkers,
     cast.traceSink,
-    cast.mostViolations,
+    cast.maxViolations,
   );
   const crypto = cryptoOf(plan, cast);
   const build = cast.build?.(soundBuild(crypto)) ?? soundBuild(crypto);
-  const world = new Universe(seed, options, recorder, { crypto, build });
+  const world = new Simulation(seed, options, recorder, { crypto, build });
   const faults = new Faults(world);
   const actors = cast.actors.map((make) => make(world));
   world.begin(actors);
@@ -84,7 +84,7 @@ export function run(plan: Plan, cast: Cast): Result {
   return resultOf(world, recorder);
 }
 
-function cryptoOf({ options }: Plan, { realCrypto }: Cast): SimCrypto {
+function cryptoOf({ options }: Plan, { realCrypto }: Setup): SimCrypto {
   if (options.realCrypto === 0) return cheapCrypto();
   assert(realCrypto !== undefined, 'the host lends its cryptography');
   return realCrypto();
@@ -92,7 +92,7 @@ function cryptoOf({ options }: Plan, { realCrypto }: Cast): SimCrypto {
 
 /** A decision goes to the faults or to the actor that knows its kind. */
 function place(
-  world: Universe,
+  world: Simulation,
   faults: Faults,
   actors: readonly Actor[],
   decision: Decision,
@@ -106,7 +106,12 @@ function place(
 }
 
 /** Runs the healed world until nobody waits for anything, or the bound is over. */
-function settle(world: Universe, recorder: Recorder, boundUs: number, goesOn: () => boolean): void {
+function settle(
+  world: Simulation,
+  recorder: Recorder,
+  boundUs: number,
+  goesOn: () => boolean,
+): void {
   for (let lookUs = world.nowUs + LOOK_US; goesOn(); lookUs += LOOK_US) {
     while (goesOn() && world.queue.runNext(Math.min(lookUs, boundUs)));
     if (!goesOn()) return;
@@ -123,13 +128,13 @@ function settle(world: Universe, recorder: Recorder, boundUs: number, goesOn: ()
 }
 
 /** Looks no further than to the first that waits. */
-function isSettled(world: Universe, recorder: Recorder): boolean {
+function isSettled(world: Simulation, recorder: Recorder): boolean {
   return unsettled(world, recorder).next().done === true;
 }
 
 /** Who still waits for something, and for what. */
 function* unsettled(
-  world: Universe,
+  world: Simulation,
   recorder: Recorder,
 ): Generator<{ readonly who: string; readonly reason: string }, void> {
   for (const machine of world.cluster) {
@@ -147,18 +152,18 @@ function* unsettled(
 }
 
 /** Some certificates wait for an entry in the log, which stands still once its voters forgot too much. */
-function isForLog(world: Universe, reason: string): boolean {
+function isForLog(world: Simulation, reason: string): boolean {
   return reason.includes('finalize') && keepersOf(world).length > 0 && !canGrow(world);
 }
 
-function conclude(world: Universe, recorder: Recorder): void {
+function conclude(world: Simulation, recorder: Recorder): void {
   for (const checker of recorder.checkers) {
     for (const finding of checker.atEnd(world)) recorder.report(checker.name, finding);
     for (const [name, count] of checker.marks?.() ?? []) recorder.mark(name, count);
   }
 }
 
-function resultOf(world: Universe, recorder: Recorder): Result {
+function resultOf(world: Simulation, recorder: Recorder): Result {
   const { violations, hash, checkpoints, events } = recorder;
   return {
     verdict: verdictOf(world, violations),
@@ -176,13 +181,13 @@ function resultOf(world: Universe, recorder: Recorder): Result {
   };
 }
 
-function verdictOf(world: Universe, violations: readonly Violation[]): Verdict {
+function verdictOf(world: Simulation, violations: readonly Violation[]): Verdict {
   if (world.failure !== undefined) return 'crash';
   if (violations.length === 0) return 'pass';
   return violations.every(({ checker }) => checker.startsWith('liveness')) ? 'liveness' : 'safety';
 }
 
-function failureText({ node, occasion, error }: NonNullable<Universe['failure']>): string {
+function failureText({ node, occasion, error }: NonNullable<Simulation['failure']>): string {
   const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
   return `n${node} threw at ${occasion}: ${text}`;
 }

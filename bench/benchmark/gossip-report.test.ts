@@ -5,8 +5,8 @@ import * as assert from 'uvu/assert';
 import type { RoundCost } from './gossip.ts';
 import { idleRatios, renderGossip } from './gossip-report.ts';
 
-function cost(held: number, changes: number, octets: number, cpuMs: number): RoundCost {
-  return { held, nodes: 3, changes, rounds: 10, octets, messages: 2, cpuMs };
+function cost(held: number, changes: number, bytes: number, cpuMs: number): RoundCost {
+  return { held, nodes: 3, changes, rounds: 10, bytes, messages: 2, cpuMs };
 }
 
 const RESULT = {
@@ -32,8 +32,8 @@ test('a failure is in the report, with its words', () => {
 });
 
 test('idle rounds are compared between fewest and most records held, by nodes', () => {
-  assert.equal(idleRatios(RESULT.rounds), [{ nodes: 3, octets: 2, cpu: 1.5 }]);
-  assert.match(renderGossip(RESULT), /3 nodes: 2\.00 times the octets, 1\.50 times the CPU/);
+  assert.equal(idleRatios(RESULT.rounds), [{ nodes: 3, bytes: 2, cpu: 1.5 }]);
+  assert.match(renderGossip(RESULT), /3 nodes: 2\.00 times the bytes, 1\.50 times the CPU/);
 });
 
 test('what a change costs stands beside what the round costs', () => {

@@ -10,12 +10,12 @@ import type { Visibility } from './visibility.ts';
  */
 export function idleRatios(
   rounds: readonly RoundCost[],
-): readonly { readonly nodes: number; readonly octets: number; readonly cpu: number }[] {
+): readonly { readonly nodes: number; readonly bytes: number; readonly cpu: number }[] {
   const idle = rounds.filter(({ changes }) => changes === 0);
   return [...new Set(idle.map(({ nodes }) => nodes))].map((nodes) => {
     const same = idle.filter((round) => round.nodes === nodes).sort((a, b) => a.held - b.held);
     const [least, most] = [same[0]!, same.at(-1)!];
-    return { nodes, octets: most.octets / least.octets, cpu: most.cpuMs / least.cpuMs };
+    return { nodes, bytes: most.bytes / least.bytes, cpu: most.cpuMs / least.cpuMs };
   });
 }
 
@@ -37,18 +37,18 @@ export function renderGossip(result: GossipResult): string {
 }
 
 const LEGEND = `A round: one node calls one other until both have seen the same; real sealing and SQLite files,
-both nodes in one process, without HTTP. octets: bodies both ways. CPU: both nodes, all threads.
+both nodes in one process, without HTTP. bytes: bodies both ways. CPU: both nodes, all threads.
 visible: from the answer to a client until the database of every node has the account; nodes are
 processes on this host. others: CPU time of everything else, as a share of all that was used.`;
 
 function roundTable(rounds: readonly RoundCost[]): string {
-  const rows = rounds.map(({ held, nodes, changes, octets, messages, cpuMs }) => [
+  const rows = rounds.map(({ held, nodes, changes, bytes, messages, cpuMs }) => [
     String(held),
     String(nodes),
     String(changes),
     figure(messages),
-    figure(octets),
-    changes === 0 ? '' : figure(octets / changes),
+    figure(bytes),
+    changes === 0 ? '' : figure(bytes / changes),
     figure(cpuMs),
     changes === 0 ? '' : figure((1000 * cpuMs) / changes),
   ]);
@@ -57,7 +57,7 @@ function roundTable(rounds: readonly RoundCost[]): string {
     'nodes',
     'changes',
     'messages',
-    'octets',
+    'bytes',
     'a change',
     'CPU ms',
     'µs a change',
@@ -68,8 +68,8 @@ function roundTable(rounds: readonly RoundCost[]): string {
 function ratioLines(rounds: readonly RoundCost[]): string {
   const held = rounds.map((round) => round.held);
   const [least, most] = [Math.min(...held), Math.max(...held)];
-  const lines = idleRatios(rounds).map(({ nodes, octets, cpu }) => {
-    return `  ${nodes} nodes: ${figure(octets)} times the octets, ${figure(cpu)} times the CPU`;
+  const lines = idleRatios(rounds).map(({ nodes, bytes, cpu }) => {
+    return `  ${nodes} nodes: ${figure(bytes)} times the bytes, ${figure(cpu)} times the CPU`;
   });
   return [`An idle round with ${most} records held, against one with ${least}:`, ...lines].join(
     '\n',

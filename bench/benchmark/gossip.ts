@@ -5,7 +5,7 @@
 
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { keyedHash } from '../../core/replica/digest.ts';
+import { keyedHash } from '../../core/crdt/digest.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
 import { fillDatabase, modelsIn } from '../database/fill.ts';
@@ -22,7 +22,7 @@ export interface RoundCost {
   readonly nodes: number;
   readonly changes: number;
   readonly rounds: number;
-  readonly octets: number;
+  readonly bytes: number;
   readonly messages: number;
   /** Of both nodes together, all threads. */
   readonly cpuMs: number;
@@ -102,13 +102,13 @@ async function measureHeld(
   const [a, b] = GossipReplica.openPair(files, HASH);
   const costs: RoundCost[] = [];
   try {
-    for (let i = 0; i < WARMUP_ROUNDS; i++) await a.exchange(b, { messages: 0, octets: 0 });
+    for (let i = 0; i < WARMUP_ROUNDS; i++) await a.exchange(b, { messages: 0, bytes: 0 });
     let seed = 1;
     for (const nodes of scale.nodes) {
       for (const replica of [a, b]) replica.knowOrigins(nodes);
       for (const changes of scale.changes) {
         const count = changes >= 10_000 ? 2 : changes >= 100 ? 10 : 40;
-        const traffic: Traffic = { messages: 0, octets: 0 };
+        const traffic: Traffic = { messages: 0, bytes: 0 };
         let cpuMs = 0;
         for (let round = 0; round < count; round++) {
           if (changes > 0) change(a, models, changes, seed++);
@@ -116,8 +116,8 @@ async function measureHeld(
           await a.exchange(b, traffic);
           cpuMs += ownCpuMs() - before;
         }
-        const { octets, messages } = traffic;
-        const mean = { octets: octets / count, messages: messages / count, cpuMs: cpuMs / count };
+        const { bytes, messages } = traffic;
+        const mean = { bytes: bytes / count, messages: messages / count, cpuMs: cpuMs / count };
         costs.push({ held, nodes, changes, rounds: count, ...mean });
       }
     }

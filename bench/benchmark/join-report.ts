@@ -19,7 +19,7 @@ export function renderJoin(result: JoinResult): string {
     ['until it is in sync, under load', 's', figure(result.inSyncMs / 1000)],
     ['until digests are equal, after the load', 's', figure(result.equalMs / 1000)],
     ['records a second, since it listens', '', figure(records / seconds)],
-    ['octets on the wire a record', '', figure(result.octets / records)],
+    ['bytes on the wire a record', '', figure(result.bytes / records)],
     ['RSS of the first node, before', 'MiB', mebibytes(result.server.beforeBytes)],
     ['RSS of the first node, growth to its peak', 'MiB', growth(result.server)],
     ['RSS of the new node, once it listens', 'MiB', mebibytes(result.joiner.beforeBytes)],

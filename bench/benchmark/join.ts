@@ -32,7 +32,7 @@ export interface JoinResult {
   readonly inSyncMs: number;
   /** After the load had ended, until both digests were the same. */
   readonly equalMs: number;
-  readonly octets: number;
+  readonly bytes: number;
   readonly server: Usage;
   readonly joiner: Usage;
   readonly clientCpuMs: number;
@@ -128,7 +128,7 @@ async function measureJoin(
     const joinerBytes = residentBytesOf(joiner.pid);
     const times = await untilInSync(joiner, startMs, options.maxSeconds * 1000);
     say(`in sync after ${(times.inSyncMs / 1000).toFixed(1)} s`);
-    const octets = first.octets + joiner.octets;
+    const bytes = first.bytes + joiner.bytes;
     const serverCpuMs = cpuMsOf(first.pid) - cpuBefore;
     const joinerCpuMs = cpuMsOf(joiner.pid);
     const clientCpuMs = ownCpuMs() - clientBefore;
@@ -143,7 +143,7 @@ async function measureJoin(
       listeningMs,
       ...times,
       equalMs,
-      octets,
+      bytes,
       server: { beforeBytes, peakBytes: peakResidentBytesOf(first.pid), cpuMs: serverCpuMs },
       joiner: {
         beforeBytes: joinerBytes,

@@ -11,13 +11,13 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { issuerOf } from '../../core/contract/descriptor.ts';
+import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
+import { issuerOf } from '../../core/gossip/descriptor.ts';
 import { inclusionProof } from '../../core/issuance-log/proof.ts';
-import type { LogStanding } from '../../core/issuance-log/status.ts';
+import type { LogStatus } from '../../core/issuance-log/status.ts';
 import { Node } from '../../core/node.ts';
-import type { Record } from '../../core/record/record.ts';
-import { changedFacts, replicaFrom } from '../../core/replica/facts.ts';
-import { emptyReplica, type ReplicaState } from '../../core/replica/replica.ts';
 import { POLICY, PRIMITIVES } from '../../core/testing/rig.ts';
 import { Driver } from '../../io/driver/driver.ts';
 import { entropy } from '../../io/host.ts';
@@ -93,7 +93,7 @@ async function read(file: string, count: number, say: (line: string) => void): P
     failure = error;
   };
   const first = { ...emptyReplica(ORIGIN, 'bench'), seq: count };
-  await store.commit({ records: [], forget: [], meta: changedFacts(undefined, first) });
+  await store.commit({ records: [], forget: [], meta: changedMetadata(undefined, first) });
   const driver = start(store, first, fail);
   const reader = new LogReader(store, LOG);
   const grownTo = async (size: number): Promise<void> => {
@@ -148,7 +148,7 @@ async function read(file: string, count: number, say: (line: string) => void): P
 async function isCounting(driver: Driver): Promise<boolean> {
   await sleep(SETTLE_MS);
   const answer = await driver.administer({ kind: 'log-status' });
-  return answer?.status !== 200 || (JSON.parse(answer.body as string) as LogStanding).isCounting;
+  return answer?.status !== 200 || (JSON.parse(answer.body as string) as LogStatus).isCounting;
 }
 
 function start(store: Store, replica: ReplicaState, fail: (error: unknown) => void): Driver {
@@ -174,8 +174,8 @@ function start(store: Store, replica: ReplicaState, fail: (error: unknown) => vo
     buildCrl: never,
     logKey: () => ({
       sign: ({ size }) => ({ note: `${LOG} ${size}`, signatures: [] }),
-      besideKey: () => undefined,
-      keepBesideKey: () => Promise.resolve(),
+      voteFile: () => undefined,
+      writeVoteFile: () => Promise.resolve(),
     }),
     log: () => {},
     audited: () => {},

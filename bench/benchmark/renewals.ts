@@ -6,9 +6,9 @@
 import type { Reader } from '../../io/store/reader.ts';
 import { StoreError } from '../../io/store/store.ts';
 import { MARIADB, POSTGRES } from '../../io/store/testing/test-database.ts';
-import { endingCertificates } from '../../server/duty/findings.ts';
+import { endingCertificates } from '../../server/jobs/alerts.ts';
 import { type CertificateSearch, findCertificates } from '../../server/records/certificates.ts';
-import { MOST_ITEMS, type Place, readPlace } from '../../server/records/find.ts';
+import { MAX_ITEMS, type Place, readPlace } from '../../server/records/find.ts';
 import { type Cursor, recalledAfter, replacedAmong } from '../../server/records/recalls.ts';
 import { countAll } from '../../server/records/statistics.ts';
 import {
@@ -120,7 +120,7 @@ async function listAll(reader: Reader, search: Partial<CertificateSearch>): Prom
   let count = 0;
   let after: Place | undefined;
   do {
-    const page = await findCertificates(reader, { ...search, after, limit: MOST_ITEMS }, NOW);
+    const page = await findCertificates(reader, { ...search, after, limit: MAX_ITEMS }, NOW);
     count += page.items.length;
     after = page.next === null ? undefined : readPlace(page.next);
   } while (after !== undefined);

@@ -5,8 +5,8 @@
 // observation (sim/world/observation.ts): a step of a core, a commit, an effect that becomes
 // visible, a message sent or delivered, a call, a reply, a mark.
 
-import { ACTORS, CHECKERS, defaultPlan } from '../../sim/cast.ts';
 import { type Options, quiet } from '../../sim/plan/options.ts';
+import { ACTORS, CHECKERS, defaultPlan } from '../../sim/registry.ts';
 import { run } from '../../sim/run.ts';
 import { ownCpuMs } from '../rig/process-usage.ts';
 import type { SimOptions } from './options.ts';

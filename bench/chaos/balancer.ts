@@ -108,7 +108,7 @@ export async function startBalancer(
 
 /**
  * A kept connection that the node had closed before it saw the request (RFC 9110 §9.2.2: nothing was
- * done yet when a connection that was used before breaks without a single octet of an answer; for a
+ * done yet when a connection that was used before breaks without a single byte of an answer; for a
  * node that dies meanwhile this is a guess, and a client that retries must bear it anyway).
  */
 function isStale(request: ReturnType<typeof forward>, error: NodeJS.ErrnoException): boolean {

@@ -1,7 +1,7 @@
 // Whether two downloads are one certificate. In a cluster two nodes may sign what one order and CSR
 // amount to without knowing of each other; then one of the two signatures is kept, and a client may
 // see the other one first.
-// Invariant: all that is signed is the same to the last octet, and the chain behind it too.
+// Invariant: all that is signed is the same to the last byte, and the chain behind it too.
 
 import { parseCertificate } from '../../server/x509/certificate.ts';
 

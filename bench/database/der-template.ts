@@ -5,7 +5,7 @@
 
 export interface Blanks {
   readonly name: string;
-  /** The two coordinates of the public key, 64 octets. */
+  /** The two coordinates of the public key, 64 bytes. */
   readonly point: Uint8Array;
   readonly random: (length: number) => Uint8Array;
   readonly serial?: Uint8Array;
@@ -16,11 +16,11 @@ export interface Blanks {
 const POINT = Buffer.from('03420004', 'hex');
 const SUBJECT_KEY_ID = Buffer.from('0603551d0e041604 14'.replace(' ', ''), 'hex');
 const UTC_TIME = Buffer.from('170d', 'hex');
-const TIME_OCTETS = 13;
+const TIME_BYTES = 13;
 
 export class DerTemplate {
   /** One serial number in 256 is shorter than the others. */
-  readonly serialOctets: number;
+  readonly serialBytes: number;
   readonly #der: Buffer;
   readonly #names: readonly number[];
   readonly #point: number;
@@ -41,11 +41,11 @@ export class DerTemplate {
     this.#keyId = keyId < 0 ? keyId : keyId + SUBJECT_KEY_ID.length;
     const integer = Buffer.from(serial?.replace(/^[89a-f]/, '00$&') ?? '', 'hex');
     this.#serial = serial === undefined ? -1 : this.#one(integer);
-    this.serialOctets = integer.length;
-    // Two octets like these may stand in a serial number as well.
+    this.serialBytes = integer.length;
+    // Two bytes like these may stand in a serial number as well.
     this.#times = this.#all(UTC_TIME)
       .map((at) => at + UTC_TIME.length)
-      .filter((at) => /^\d{12}Z$/.test(this.#der.toString('latin1', at, at + TIME_OCTETS)));
+      .filter((at) => /^\d{12}Z$/.test(this.#der.toString('latin1', at, at + TIME_BYTES)));
     this.#signature = this.#numbers();
     if (this.#names.length === 0) throw new Error(`no ${name} in the template`);
   }
@@ -97,7 +97,7 @@ export class DerTemplate {
   }
 }
 
-/** A leading zero octet says that the number is positive, and stays. */
+/** A leading zero byte says that the number is positive, and stays. */
 function withoutZero(der: Buffer, at: number, length: number): readonly [number, number] {
   return der[at] === 0 ? [at + 1, length - 1] : [at, length];
 }
@@ -105,5 +105,5 @@ function withoutZero(der: Buffer, at: number, length: number): readonly [number,
 /** RFC 5280 §4.1.2.5.1: YYMMDDHHMMSSZ. */
 function utcTime(ms: number): string {
   const text = new Date(ms).toISOString().replace(/[-:T]/g, '');
-  return `${text.slice(2, TIME_OCTETS + 1)}Z`;
+  return `${text.slice(2, TIME_BYTES + 1)}Z`;
 }

@@ -3,9 +3,9 @@
 // Invariant: what a node finds at its next start is what it would have found had it written all of
 // it itself: rows, facts and digest agree. Never here: what records look like (population.ts).
 
-import type { Record } from '../../core/record/record.ts';
-import type { KeyedHash } from '../../core/replica/digest.ts';
-import { changedFacts, replicaFrom } from '../../core/replica/facts.ts';
+import type { KeyedHash } from '../../core/crdt/digest.ts';
+import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import { recordOf, rowOf, termRowsOf } from '../../io/store/row.ts';
 import { connectSqlite, type SqliteConnection } from '../../io/store/sql/sqlite-driver.ts';
 import { type Models, populate } from './population.ts';
@@ -51,7 +51,7 @@ export function fillDatabase({ file, count, seed, hash, isRevoked = false }: Fil
       after = state;
     }
     const put = database.prepare('INSERT OR REPLACE INTO meta VALUES (?, ?)');
-    for (const [name, value] of changedFacts(before, after)) put.run(name, value);
+    for (const [name, value] of changedMetadata(before, after)) put.run(name, value);
     for (const [, sql] of indexes) database.exec(sql);
     database.exec('PRAGMA wal_checkpoint(TRUNCATE)');
   } finally {

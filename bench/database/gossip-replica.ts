@@ -4,22 +4,22 @@
 // through, but for HTTP and the node's own bookkeeping.
 
 import { hash, randomBytes } from 'node:crypto';
-import type { Json } from '../../core/lib/json.ts';
-import type { Record, RecordKey } from '../../core/record/record.ts';
-import { DELETABLE } from '../../core/record/schema.ts';
-import type { KeyedHash } from '../../core/replica/digest.ts';
-import { changedFacts, replicaFrom } from '../../core/replica/facts.ts';
-import { askToJson, pageToJson, readAsk, readPage } from '../../core/replica/page.ts';
-import { askOf, receive } from '../../core/replica/receive.ts';
+import { decodeDelta, decodeRequest, encodeDelta, encodeRequest } from '../../core/crdt/delta.ts';
+import type { KeyedHash } from '../../core/crdt/digest.ts';
+import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
+import { receive, syncRequest } from '../../core/crdt/receive.ts';
+import type { Record, RecordKey } from '../../core/crdt/record.ts';
 import {
   type ReplicaState,
   type ReplicaUpdate,
   reincarnate,
   vectorOf,
-} from '../../core/replica/replica.ts';
-import { serve } from '../../core/replica/serve.ts';
-import { coversAll } from '../../core/replica/version-vector.ts';
-import type { View } from '../../core/replica/view.ts';
+} from '../../core/crdt/replica.ts';
+import { DELETABLE } from '../../core/crdt/schema.ts';
+import { serve } from '../../core/crdt/serve.ts';
+import { coversAll } from '../../core/crdt/version-vector.ts';
+import type { View } from '../../core/crdt/view.ts';
+import type { Json } from '../../core/lib/json.ts';
 import type { Channel } from '../../io/channel/channel.ts';
 import { openChannel } from '../../io/channel/open-channel.ts';
 import { makeNodeKeys } from '../../io/identity/node-keys.ts';
@@ -30,14 +30,14 @@ import { PAGE } from '../../server/node/cluster-options.ts';
 const LIMITS = {
   skewToleranceMs: 60_000,
   maxAgeMs: 60_000,
-  sealedOctets: 64_000_000,
-  inflatedOctets: 64_000_000,
+  sealedBytes: 64_000_000,
+  inflatedBytes: 64_000_000,
 };
 
 /** What went over the wire, without HTTP around it. */
 export interface Traffic {
   messages: number;
-  octets: number;
+  bytes: number;
 }
 
 export class GossipReplica {
@@ -117,7 +117,7 @@ export class GossipReplica {
   }
 
   async #ask(peer: GossipReplica, push: Json | null, traffic: Traffic): Promise<void> {
-    const ask = askToJson(askOf(this.#state, peer.channel.node));
+    const ask = encodeRequest(syncRequest(this.#state, peer.channel.node));
     const sent = await this.channel.sealAsk(peer.channel.node, ask, push);
     const asked = await peer.channel.openAsk(this.channel.node, sent.body);
     if (asked.push !== null) peer.#take(this, asked.push);
@@ -125,23 +125,23 @@ export class GossipReplica {
     const body = await peer.channel.sealAnswer(asked, page);
     this.#take(peer, await this.channel.openAnswer(sent, peer.channel.node, body));
     traffic.messages += 2;
-    traffic.octets += sent.body.length + body.length;
+    traffic.bytes += sent.body.length + body.length;
   }
 
   #pushFor(peer: GossipReplica): Json {
     const vector = vectorOf(peer.#state);
-    const ask = { origin: null, vector, cursor: null, chain: '', listing: null, clockMs: 0 };
-    return pageToJson(serve(this.#state, this.#view, ask, PAGE));
+    const ask = { origin: null, vector, cursor: null, chain: '', scan: null, clockMs: 0 };
+    return encodeDelta(serve(this.#state, this.#view, ask, PAGE));
   }
 
   #answer(json: Json): Json {
-    const ask = readAsk(json);
+    const ask = decodeRequest(json);
     if (ask === undefined) throw new Error('the ask cannot be read');
-    return pageToJson(serve(this.#state, this.#view, ask, PAGE));
+    return encodeDelta(serve(this.#state, this.#view, ask, PAGE));
   }
 
   #take(peer: GossipReplica, json: Json): void {
-    const page = readPage(json);
+    const page = decodeDelta(json);
     if (page === undefined) throw new Error('the page cannot be read');
     const receipt = receive(this.#state, this.#view, this.#hash, peer.channel.node, page, 0);
     if (receipt.agrees === false) throw new Error('the replicas have diverged');
@@ -149,7 +149,7 @@ export class GossipReplica {
   }
 
   #store({ state, put, remove }: ReplicaUpdate): void {
-    const facts = changedFacts(this.#state, state);
+    const facts = changedMetadata(this.#state, state);
     this.#state = state;
     if (put.length + remove.length + facts.size === 0) return;
     this.#database.commit({

@@ -3,7 +3,7 @@
 
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type KeyedHash, keyedHash } from '../../core/replica/digest.ts';
+import { type KeyedHash, keyedHash } from '../../core/crdt/digest.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import { openCa } from '../../server/ca/ca.ts';
 import { digestKey } from '../../server/node/cluster-options.ts';
@@ -50,7 +50,7 @@ export function hashOf({ caDirectory }: ClusterNode): KeyedHash {
     commonName: 'bench',
   } as const;
   const random = (length: number): never => {
-    throw new Error(`the CA is there: nobody needs ${length} random octets`);
+    throw new Error(`the CA is there: nobody needs ${length} random bytes`);
   };
   return keyedHash(digestKey(openCa(config, { nowMs: Date.now(), random })), sha256);
 }

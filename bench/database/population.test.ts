@@ -7,11 +7,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { advance, digestFrom, EMPTY_DIGEST, keyedHash } from '../../core/crdt/digest.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import { emptyReplica } from '../../core/crdt/replica.ts';
+import { refuseRecord } from '../../core/crdt/schema.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
-import type { Record } from '../../core/record/record.ts';
-import { refuseRecord } from '../../core/record/schema.ts';
-import { advance, digestFrom, EMPTY_DIGEST, keyedHash } from '../../core/replica/digest.ts';
-import { emptyReplica } from '../../core/replica/replica.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import { openCa } from '../../server/ca/ca.ts';
 import { makeCsr } from '../rig/csr.ts';
@@ -72,7 +72,7 @@ test('certificates are whole, for the name of their order, and refer to each oth
   }
 });
 
-test('a model whose serial number began with a zero octet makes whole certificates too', () => {
+test('a model whose serial number began with a zero byte makes whole certificates too', () => {
   for (const serial of [/^[0-7].{29}$/, /^[89a-f].{29}$/]) {
     const records = recordsOf(7, 1, modelsOf(nameOf(0), serial));
     const { id, fields } = records.find(({ kind }) => kind === 'certificate')!;

@@ -6,11 +6,11 @@
 // them: with dots of their own and a digest that counts them.
 
 import { createCipheriv } from 'node:crypto';
+import type { KeyedHash } from '../../core/crdt/digest.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import { type Change, type ReplicaState, write } from '../../core/crdt/replica.ts';
 import { fromBase64, fromBase64Url, toBase64, toBase64Url, toHex } from '../../core/lib/bytes.ts';
 import type { Json } from '../../core/lib/json.ts';
-import type { Record } from '../../core/record/record.ts';
-import type { KeyedHash } from '../../core/replica/digest.ts';
-import { type Change, type ReplicaState, write } from '../../core/replica/replica.ts';
 import { readCertificate } from '../../server/x509/certificate.ts';
 import { DerTemplate } from './der-template.ts';
 
@@ -80,7 +80,7 @@ export function* populate(
 
 class Maker {
   readonly #models: Models;
-  readonly #random: RandomOctets;
+  readonly #random: RandomBytes;
   readonly #firstMs: number;
   readonly #stepMs: number;
   readonly #csr: DerTemplate;
@@ -92,7 +92,7 @@ class Maker {
   constructor({ models, count, seed, nowMs, isRevoked = false }: PopulationOptions) {
     this.#isRevoked = isRevoked;
     this.#models = models;
-    this.#random = new RandomOctets(seed);
+    this.#random = new RandomBytes(seed);
     this.#firstMs = nowMs - SPAN_MS;
     this.#stepMs = SPAN_MS / Math.max(1, count / 3);
     const order = valueOf(models.order, 'made');
@@ -134,8 +134,8 @@ class Maker {
   #issuance(createdMs: number, name: string): readonly Change[] {
     const { authorization, order, certificate } = this.#models;
     const [authorizationId, orderId] = [this.#id(16), this.#id(16)];
-    const serial = this.#random.take(this.#der.serialOctets);
-    // A positive INTEGER of just so many octets.
+    const serial = this.#random.take(this.#der.serialBytes);
+    // A positive INTEGER of just so many bytes.
     serial[0] = (serial[0]! & 0x7f) | 0x40;
     const serialHex = toHex(serial);
     const point = this.#random.take(64);
@@ -194,8 +194,8 @@ class Maker {
     ];
   }
 
-  #id(octets: number): string {
-    return toBase64Url(this.#random.take(octets));
+  #id(bytes: number): string {
+    return toBase64Url(this.#random.take(bytes));
   }
 }
 
@@ -231,13 +231,13 @@ function owner(record: Record, ms: number): Object {
   return { ...lease, claimedAt: stampAt(lease['claimedAt'] as string, ms) };
 }
 
-/** A stamp of the same node at this moment (core/record/hlc.ts). */
+/** A stamp of the same node at this moment (core/crdt/hlc.ts). */
 function stampAt(model: string, ms: number): string {
   return ms.toString(16).padStart(12, '0') + model.slice(12);
 }
 
-/** Octets that no compressor can shorten, the same for the same seed. */
-class RandomOctets {
+/** Bytes that no compressor can shorten, the same for the same seed. */
+class RandomBytes {
   static readonly #BLOCK: Uint8Array = new Uint8Array(65_536);
   readonly #cipher: ReturnType<typeof createCipheriv>;
   #block: Uint8Array = new Uint8Array(0);
@@ -251,7 +251,7 @@ class RandomOctets {
 
   take(length: number): Uint8Array {
     if (this.#at + length > this.#block.length) {
-      this.#block = this.#cipher.update(RandomOctets.#BLOCK);
+      this.#block = this.#cipher.update(RandomBytes.#BLOCK);
       this.#at = 0;
     }
     this.#at += length;

@@ -118,6 +118,6 @@ async function requestBy(tpm: Tpm, key: TpmKeyHandle): Promise<Buffer> {
     key: { publicKey, signatureAlgorithm, sign },
   });
   makeCsr(content((info) => (signed = Uint8Array.from(info))));
-  const { octets } = readTpmSignature(await tpm.sign(key, hash('sha256', signed, 'buffer')));
-  return Buffer.from(toPem('CERTIFICATE REQUEST', makeCsr(content(() => octets))));
+  const { bytes } = readTpmSignature(await tpm.sign(key, hash('sha256', signed, 'buffer')));
+  return Buffer.from(toPem('CERTIFICATE REQUEST', makeCsr(content(() => bytes))));
 }

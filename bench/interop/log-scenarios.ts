@@ -55,8 +55,8 @@ async function audited(stage: Stage): Promise<void> {
   await refused(/another subtree/, async () => verifyCertificate(renamed, authority));
   for (const kind of ['checkpoint', 'tile/0/', 'tile/entries/']) {
     const forged: Read = async (path) => {
-      const octets = await read(path);
-      return path.startsWith(kind) ? changed(octets) : octets;
+      const bytes = await read(path);
+      return path.startsWith(kind) ? changed(bytes) : bytes;
     };
     await refused(/^(?:tlog-|RFC 4648)/, () => audit(forged));
   }
@@ -115,8 +115,8 @@ function ordinaryEntry(der: Buffer): Buffer {
 }
 
 /** One bit in the middle. */
-function changed(octets: Buffer): Buffer {
-  const copy = Buffer.from(octets);
+function changed(bytes: Buffer): Buffer {
+  const copy = Buffer.from(bytes);
   copy[copy.length >> 1]! ^= 1;
   return copy;
 }

@@ -15,13 +15,13 @@ import {
   sha256,
 } from './tiled-log.ts';
 import {
+  bytesOf,
   type Element,
   type Fields,
   integer,
   isAlgorithm,
   isTrue,
   objectId,
-  octetsOf,
   only,
   parts,
   readCertificate,
@@ -90,7 +90,7 @@ export function readAuthority(der: Buffer, nowMs: number = Date.now()): Authorit
   demand(url.tag === IA5_STRING, 'mtc-tlog, Parameters: the CA prefix URL is no IA5String');
   return {
     id,
-    cosigner: { name: `oid/${ENTERPRISES}.${id}`, publicKey: octetsOf(key) },
+    cosigner: { name: `oid/${ENTERPRISES}.${id}`, publicKey: bytesOf(key) },
     minSerial: integer(min),
     maxSerial: integer(max),
     prefix: url.content.toString('latin1'),
@@ -196,14 +196,14 @@ export function provenHash(index: number, leaf: Buffer, { start, end, path }: Pr
 }
 
 /** MTC, Certificate Format: the MTCProof, which stands where others have a signature. */
-function readProof(octets: Buffer) {
+function readProof(bytes: Buffer) {
   const section = 'MTC, Certificate Format';
-  const [listed, subtree] = vectorIn(octets, 2);
+  const [listed, subtree] = vectorIn(bytes, 2);
   demand(subtree.length >= 12, `${section}: there is no subtree`);
   const [hashes, afterHashes] = vectorIn(subtree.subarray(12), 2);
   demand(hashes.length % 32 === 0, `${section}: the inclusion proof ends within a hash`);
   const [signed, surplus] = vectorIn(afterHashes, 2);
-  demand(surplus.length === 0, `${section}: octets follow the MTCProof`);
+  demand(surplus.length === 0, `${section}: bytes follow the MTCProof`);
 
   for (let [rest, before] = [listed, -1]; rest.length > 0; ) {
     demand(rest.length >= 4, 'MTC, Log Entries: an extension is cut');
@@ -221,7 +221,7 @@ function readProof(octets: Buffer) {
     [rest, before] = [next, cosigner];
   }
   return {
-    extensions: octets.subarray(0, 2 + listed.length),
+    extensions: bytes.subarray(0, 2 + listed.length),
     start: subtree.readUIntBE(0, 6),
     end: subtree.readUIntBE(6, 6),
     path: Array.from({ length: hashes.length / 32 }, (_, at) =>
@@ -231,10 +231,10 @@ function readProof(octets: Buffer) {
   };
 }
 
-/** RFC 8446 §3.4: the octets behind a length of so many octets, and what follows them. */
-function vectorIn(octets: Buffer, lengthOctets: number): readonly [content: Buffer, rest: Buffer] {
-  const isWhole = octets.length >= lengthOctets;
-  const end = isWhole ? lengthOctets + octets.readUIntBE(0, lengthOctets) : Number.NaN;
-  demand(end <= octets.length, 'RFC 8446 §3.4: a vector is cut');
-  return [octets.subarray(lengthOctets, end), octets.subarray(end)];
+/** RFC 8446 §3.4: the bytes behind a length of so many bytes, and what follows them. */
+function vectorIn(bytes: Buffer, lengthBytes: number): readonly [content: Buffer, rest: Buffer] {
+  const isWhole = bytes.length >= lengthBytes;
+  const end = isWhole ? lengthBytes + bytes.readUIntBE(0, lengthBytes) : Number.NaN;
+  demand(end <= bytes.length, 'RFC 8446 §3.4: a vector is cut');
+  return [bytes.subarray(lengthBytes, end), bytes.subarray(end)];
 }

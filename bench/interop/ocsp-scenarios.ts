@@ -105,7 +105,7 @@ export async function ocspStatus({ url, issuerFile, rootFile, file }: Question):
   return /: (good|revoked|unknown)$/m.exec(output)?.[1] ?? output;
 }
 
-/** The answer of a node about a serial number, octet for octet. */
+/** The answer of a node about a serial number, byte for byte. */
 export async function ocspAnswer(
   stage: Stage,
   url: string,

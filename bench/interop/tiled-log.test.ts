@@ -49,13 +49,13 @@ test('MTC, Subtree Test Vectors: all subtrees of up to 130 entries, and their in
 /** `forge` makes something else of an answer. */
 function look(
   served: ServedLog,
-  forge: (path: string, octets: Buffer) => Buffer = (_, octets) => octets,
+  forge: (path: string, bytes: Buffer) => Buffer = (_, bytes) => bytes,
 ): Promise<TiledLog> {
   const authority = readAuthority(Buffer.from(fromPem(served.log.anchorPem)[0]!.der));
   const read: Read = async (path) => {
-    const octets = await served.resource(path);
-    assert.ok(octets, `${path} is not served`);
-    return forge(path, Buffer.from(octets));
+    const bytes = await served.resource(path);
+    assert.ok(bytes, `${path} is not served`);
+    return forge(path, Buffer.from(bytes));
   };
   return readLog(read, originOf(authority, 1), authority.cosigner);
 }
@@ -82,17 +82,17 @@ test('tlog-tiles, Merkle Tree: a log is good at each length, and has grown from 
 test('one changed bit in anything that is served, and the log is refused', async () => {
   const served = new ServedLog().append(...numbered(0, 700)).sign();
   const paths: string[] = [];
-  await look(served, (path, octets) => {
+  await look(served, (path, bytes) => {
     paths.push(path);
-    return octets;
+    return bytes;
   });
   // Three bundles, three tiles of hashes, and the one above them.
   assert.is(new Set(paths).size, 8);
   for (const forged of paths) {
     const refusal = await refusalOf(
-      look(served, (path, octets) => {
-        if (path === forged) octets[octets.length >> 1]! ^= 1;
-        return octets;
+      look(served, (path, bytes) => {
+        if (path === forged) bytes[bytes.length >> 1]! ^= 1;
+        return bytes;
       }),
     );
     assert.match(refusal, /^(?:tlog-|RFC 4648)/, forged);

@@ -1,5 +1,5 @@
 // Reads a tiled log and believes nothing but the key of its cosigner: checkpoint, tiles and entries
-// have to agree to the last octet. Whatever does not is refused, with the section that it breaks.
+// have to agree to the last byte. Whatever does not is refused, with the section that it breaks.
 // Invariant: a second opinion on the product, written from the texts alone (c2sp.org signed-note,
 // tlog-checkpoint, tlog-cosignature, tlog-tiles), so it must never import from core/, io/ or server/.
 
@@ -31,10 +31,10 @@ export interface TiledLog {
 export type Read = (path: string) => Promise<Buffer>;
 
 const TILE_WIDTH = 256;
-const MOST_ENTRIES = 100_000;
-const MOST_OCTETS = 32 << 20;
+const MAX_ENTRIES = 100_000;
+const MAX_BYTES = 32 << 20;
 const TIME_LIMIT_MS = 60_000;
-const SIGNATURE_OCTETS = 2420;
+const SIGNATURE_BYTES = 2420;
 
 export function demand(condition: unknown, refusal: string): asserts condition {
   if (!condition) throw new Error(refusal);
@@ -53,7 +53,7 @@ export function readOver(prefix: string, ca: Buffer): Read {
           demand(answer.statusCode === 200, `${prefix}/${path} is answered ${answer.statusCode}`);
           demand(type === due, `tlog-tiles, APIs: ${path} is ${type} instead of ${due}`);
           const chunks: Buffer[] = [];
-          let left = MOST_OCTETS;
+          let left = MAX_BYTES;
           for await (const chunk of answer) {
             demand((left -= chunk.length) >= 0, `${prefix}/${path} does not end`);
             chunks.push(chunk);
@@ -72,7 +72,7 @@ export function readOver(prefix: string, ca: Buffer): Read {
 /** The whole log as of its newest checkpoint. */
 export async function readLog(read: Read, origin: string, cosigner: Cosigner): Promise<TiledLog> {
   const head = readCheckpoint(await read('checkpoint'), origin, cosigner);
-  demand(head.end <= MOST_ENTRIES, `a log of ${head.end} entries is too long for this reader`);
+  demand(head.end <= MAX_ENTRIES, `a log of ${head.end} entries is too long for this reader`);
   const entries: Buffer[] = [];
   for (const { path, end } of tilesOf(head.end)) {
     entries.push(...entriesIn(await read(`tile/entries/${path}`)));
@@ -126,7 +126,7 @@ function entriesIn(bundle: Buffer): Buffer[] {
 /** signed-note and tlog-checkpoint: the tree that the cosigner has signed for this log. */
 function readCheckpoint(note: Buffer, origin: string, cosigner: Cosigner): Subtree {
   const text = note.toString('utf8');
-  const hasControls = note.some((octet) => octet < 0x20 && octet !== 0x0a);
+  const hasControls = note.some((byte) => byte < 0x20 && byte !== 0x0a);
   const isText = Buffer.from(text).equals(note) && !hasControls;
   demand(isText, 'signed-note, Format: not UTF-8, or with control characters');
   const gap = text.lastIndexOf('\n\n');
@@ -146,7 +146,7 @@ function readCheckpoint(note: Buffer, origin: string, cosigner: Cosigner): Subtr
     demand(name, 'signed-note, Format: a signature line has another form');
     const value = fromBase64(base64);
     if (name !== cosigner.name || !value.subarray(0, 4).equals(keyId)) continue;
-    demand(value.length === 12 + SIGNATURE_OCTETS, 'tlog-cosignature, Format: another length');
+    demand(value.length === 12 + SIGNATURE_BYTES, 'tlog-cosignature, Format: another length');
     const timestamp = value.readBigUInt64BE(4);
     demand(timestamp < 1n << 63n, 'tlog-cosignature, Format: the timestamp is too large');
     isSigned = isCosigned(cosigner, origin, tree, value.subarray(12), timestamp);
@@ -165,16 +165,16 @@ export function isCosigned(
   timestamp = 0n,
 ): boolean {
   const uint64 = (value: bigint | number): Buffer => {
-    const octets = Buffer.alloc(8);
-    octets.writeBigUInt64BE(BigInt(value));
-    return octets;
+    const bytes = Buffer.alloc(8);
+    bytes.writeBigUInt64BE(BigInt(value));
+    return bytes;
   };
   const message = [
     Buffer.from('subtree/v1\n\0'),
     ...[Buffer.of(name.length), Buffer.from(name), uint64(timestamp)],
     ...[Buffer.of(origin.length), Buffer.from(origin), uint64(start), uint64(end), hash],
   ];
-  const isWhole = signature.length === SIGNATURE_OCTETS;
+  const isWhole = signature.length === SIGNATURE_BYTES;
   return isWhole && ml_dsa44.verify(signature, Buffer.concat(message), publicKey);
 }
 
@@ -201,7 +201,7 @@ export function sha256(...parts: readonly Uint8Array[]): Buffer {
 }
 
 function fromBase64(text: string): Buffer {
-  const octets = Buffer.from(text, 'base64');
-  demand(octets.toString('base64') === text, 'RFC 4648 §4: this is no base64');
-  return octets;
+  const bytes = Buffer.from(text, 'base64');
+  demand(bytes.toString('base64') === text, 'RFC 4648 §4: this is no base64');
+  return bytes;
 }

@@ -1,4 +1,4 @@
-// Takes an X.509 certificate apart and keeps the octets of its fields, for a reader that builds
+// Takes an X.509 certificate apart and keeps the bytes of its fields, for a reader that builds
 // something else from them. Invariant: DER, whose lengths and numbers are as short as they can be.
 // It is part of the second opinion on the log: it must never import from core/, io/ or server/.
 
@@ -43,7 +43,7 @@ export function readCertificate(der: Buffer, nowMs: number): Fields {
   demand(isValid, `RFC 5280 §6.1.3: it is valid from ${validFrom} to ${validTo}`);
   return {
     ...{ version, serial: integer(serial), algorithm, issuer, validity, subject, publicKey, rest },
-    ...{ extensions: extensionsIn(rest), signature: octetsOf(signature) },
+    ...{ extensions: extensionsIn(rest), signature: bytesOf(signature) },
   };
 }
 
@@ -71,24 +71,24 @@ export function parts({ tag, content }: Element): readonly Element[] {
   return found;
 }
 
-/** The value that these octets are. */
-export function only(octets: Buffer): Element {
-  const element = firstIn(octets);
-  demand(element.whole.length === octets.length, 'X.690 §8.1: octets follow the value');
+/** The value that these bytes are. */
+export function only(bytes: Buffer): Element {
+  const element = firstIn(bytes);
+  demand(element.whole.length === bytes.length, 'X.690 §8.1: bytes follow the value');
   return element;
 }
 
-function firstIn(octets: Buffer): Element {
-  const [tag = 0x1f, first = 0x80] = octets;
+function firstIn(bytes: Buffer): Element {
+  const [tag = 0x1f, first = 0x80] = bytes;
   const more = first < 0x80 ? 0 : first & 0x7f;
   const isKnown = (tag & 0x1f) !== 0x1f && first !== 0x80 && more <= 4;
-  demand(isKnown && octets.length >= 2 + more, 'X.690 §8.1: this is no value');
-  const length = more === 0 ? first : octets.readUIntBE(2, more);
-  const isShort = more === 0 || (length >= 0x80 && octets[2] !== 0);
+  demand(isKnown && bytes.length >= 2 + more, 'X.690 §8.1: this is no value');
+  const length = more === 0 ? first : bytes.readUIntBE(2, more);
+  const isShort = more === 0 || (length >= 0x80 && bytes[2] !== 0);
   demand(isShort, 'X.690 §10.1: the length could be shorter');
   const end = 2 + more + length;
-  demand(octets.length >= end, 'X.690 §8.1: the value is cut');
-  return { tag, content: octets.subarray(2 + more, end), whole: octets.subarray(0, end) };
+  demand(bytes.length >= end, 'X.690 §8.1: the value is cut');
+  return { tag, content: bytes.subarray(2 + more, end), whole: bytes.subarray(0, end) };
 }
 
 export function isTrue(element: Element | undefined): boolean {
@@ -96,9 +96,9 @@ export function isTrue(element: Element | undefined): boolean {
 }
 
 /** What a BIT STRING without unused bits holds. */
-export function octetsOf(element: Element | undefined): Buffer {
+export function bytesOf(element: Element | undefined): Buffer {
   const isWhole = element?.tag === 0x03 && element.content[0] === 0;
-  demand(isWhole, 'X.690 §8.6: this is no string of whole octets');
+  demand(isWhole, 'X.690 §8.6: this is no string of whole bytes');
   return element.content.subarray(1);
 }
 
@@ -124,13 +124,13 @@ export function objectId(element: Element | undefined): string {
 }
 
 /** X.690 §8.20. */
-export function relativeId(octets: Buffer): string {
+export function relativeId(bytes: Buffer): string {
   const numbers: bigint[] = [];
   let number = 0n;
-  for (const octet of octets) {
-    demand(number > 0n || octet !== 0x80, 'X.690 §8.19.2: a number could be shorter');
-    number = (number << 7n) | BigInt(octet & 0x7f);
-    if (octet >= 0x80) continue;
+  for (const byte of bytes) {
+    demand(number > 0n || byte !== 0x80, 'X.690 §8.19.2: a number could be shorter');
+    number = (number << 7n) | BigInt(byte & 0x7f);
+    if (byte >= 0x80) continue;
     numbers.push(number);
     number = 0n;
   }

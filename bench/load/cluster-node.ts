@@ -97,9 +97,9 @@ export class ClusterNode {
     return join(this.directory, 'akamu.db');
   }
 
-  /** Octets others and this node have said to each other through its link. */
-  get octets(): number {
-    return this.#link?.octets ?? 0;
+  /** Bytes others and this node have said to each other through its link. */
+  get bytes(): number {
+    return this.#link?.bytes ?? 0;
   }
 
   get pid(): number {

@@ -26,10 +26,10 @@ const MAY_IMPORT: { readonly [F in Folder]: readonly Folder[] } = {
  * folder itself.
  */
 const ROOMS: { readonly [top: string]: string } = {
-  core: '. acme operator issuance-log cluster gossip object web step contract replica record lib',
+  core: '. ca revocation notifications audit acme operators issuance-log cluster object web contract runtime gossip lease crdt lib',
   io: 'driver store channel identity config validate config/setting files crypto .',
-  server: '. cli console welcome http admin duty records node peer issuance-log ca x509 host',
-  sim: 'cli viewer mutants scenario . trace promise check actor world plan exhaustive lib',
+  server: '. cli console welcome http admin jobs records node peer issuance-log ca x509 host',
+  sim: 'cli viewer mutants scenario . trace invariant check actor world plan exhaustive lib',
   bench: 'repo tests deploy benchmark interop chaos crash database load rig',
 };
 

@@ -9,7 +9,7 @@ export class Link {
   readonly #server: Server;
   readonly #pairs = new Set<readonly [Socket, Socket]>();
   #isCut = false;
-  #octets = 0;
+  #bytes = 0;
 
   private constructor(targetPort: number) {
     this.#server = createServer((near) => this.#join(near, targetPort));
@@ -25,9 +25,9 @@ export class Link {
     return link;
   }
 
-  /** Octets carried so far, both ways. */
-  get octets(): number {
-    return this.#octets;
+  /** Bytes carried so far, both ways. */
+  get bytes(): number {
+    return this.#bytes;
   }
 
   cut(): void {
@@ -73,7 +73,7 @@ export class Link {
   #carry(from: Socket, to: Socket): void {
     from.on('data', (chunk: Buffer) => {
       if (this.#isCut) return;
-      this.#octets += chunk.length;
+      this.#bytes += chunk.length;
       if (!to.write(chunk)) {
         from.pause();
         to.once('drain', () => from.resume());

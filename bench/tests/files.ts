@@ -13,7 +13,8 @@ const IS_SELECTED: { readonly [S in Selection]: (file: string) => boolean } = {
   quick: (file) => !file.endsWith('.slow.test.ts'),
   all: () => true,
   laws: (file) =>
-    /^core\/(?:record|replica)\//.test(file) && readFileSync(file, 'utf8').includes('fast-check'),
+    /^core\/(?:crdt|gossip|lease)\//.test(file) &&
+    readFileSync(file, 'utf8').includes('fast-check'),
 };
 
 export interface Chosen {

@@ -72,7 +72,7 @@ test('a pattern that matches nothing is an error, even next to one that matches'
 });
 
 test('properties try the same cases in every run, unless --seed or --runs is given', () => {
-  const files = { 'core/record/law.test.ts': LAW, 'io/other.test.ts': `throw new Error('ran');` };
+  const files = { 'core/crdt/law.test.ts': LAW, 'io/other.test.ts': `throw new Error('ran');` };
   const draw = (...args: string[]) => {
     const { status, stdout } = runOn(files, '--select', 'laws', ...args);
     assert.is(status, 0, stdout);

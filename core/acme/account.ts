@@ -7,6 +7,8 @@ import type { Actor } from '../contract/event.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Policy } from '../contract/policy.ts';
 import type { Primitives } from '../contract/primitives.ts';
+import { first, last, valueOf } from '../crdt/lattice.ts';
+import type { RecordKey } from '../crdt/record.ts';
 import { toBase64Url } from '../lib/bytes.ts';
 import type { JsonObject } from '../lib/json.ts';
 import { audit } from '../object/audit-trail.ts';
@@ -14,14 +16,12 @@ import {
   accountKey,
   accountStatus,
   authorizationsOf,
-  orderMade,
+  orderSpec,
   orderStatus,
   registerMember,
-  rung,
+  storedStatus,
 } from '../object/records.ts';
-import { first, last, valueOf } from '../record/lattice.ts';
-import type { RecordKey } from '../record/record.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { optionalBoolean, optionalMember } from '../web/member.ts';
 import { problem, STALE } from '../web/problem.ts';
@@ -53,7 +53,7 @@ export function newAccount(call: Call): Outcome {
   requireRoomForAccount(call);
   const id = accountIdFor(tx.primitives, key.thumbprint);
   const eab = bindExternalAccount(call, signed!, id);
-  const at = tx.stamp();
+  const at = tx.timestamp();
   tx.create('account', id, {
     made: first(at, { createdMs: tx.now.wallMs, ...(client !== undefined && { client }) }),
     status: 'valid',
@@ -92,11 +92,11 @@ export function listOrders({ tx, policy, signed, ids, query }: Call): Outcome {
     limit: LIMITS.ordersPage + 1,
   });
   const seen = found.slice(0, pageLength(found));
-  const page = seen.filter((order) => orderMade(order).renewalOf === undefined);
-  const pending = page.filter((order) => rung(order, 'status') === 'pending');
+  const page = seen.filter((order) => orderSpec(order).renewalOf === undefined);
+  const pending = page.filter((order) => storedStatus(order, 'status') === 'pending');
   authorizationsOf(
     tx,
-    pending.flatMap((order) => orderMade(order).authorizations),
+    pending.flatMap((order) => orderSpec(order).authorizations),
   );
   // §7.1.2.1: orders that are invalid are left out.
   const orders = page
@@ -128,7 +128,7 @@ export function accountOfKey(
   thumbprint: string,
 ): { readonly account: Draft | undefined; readonly former: Draft | undefined } {
   const { account, made, changed } = knownHolder(tx, thumbprint);
-  if (account === undefined) tx.askMembers('a key is bound');
+  if (account === undefined) tx.syncBarrier('a key is bound');
   return { account, former: account === undefined ? (made ?? changed) : undefined };
 }
 
@@ -173,7 +173,7 @@ function existing(tx: Transaction, policy: Policy, account: Draft): Outcome {
 function pageLength(orders: readonly Draft[]): number {
   let toRead = 0;
   const end = orders.findIndex((order, index) => {
-    toRead += orderMade(order).authorizations.length;
+    toRead += orderSpec(order).authorizations.length;
     return index === LIMITS.ordersPage || (index > 0 && toRead > LIMITS.ordersPageAuthorizations);
   });
   return end < 0 ? orders.length : end;
@@ -192,7 +192,7 @@ function change(tx: Transaction, account: Draft, payload: JsonObject): void {
     deactivate(tx, account, { by: 'itself', via: 'acme' });
     return;
   }
-  const at = tx.stamp();
+  const at = tx.timestamp();
   if (optionalMember(payload, 'contact') !== undefined) {
     const contact = last(account.fields['contact'], at, readContacts(payload));
     tx.put('account', account.id, { contact });

@@ -5,8 +5,8 @@
 // or starts again goes on where the last one was.
 // Invariant: the pauses of one challenge never add up to `validationRetryMs`.
 
-import type { Last } from '../record/lattice.ts';
-import type { Draft } from '../step/transaction.ts';
+import type { Last } from '../crdt/lattice.ts';
+import type { Draft } from '../runtime/transaction.ts';
 
 /** From the end of the first attempt to the second. */
 const FIRST_PAUSE_MS = 500;

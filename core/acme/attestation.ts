@@ -8,18 +8,18 @@ import { type DeviceName, isDevice, partsOf } from '../contract/device.ts';
 import { type IdentifierReading, identifierKey } from '../contract/identifier.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Policy } from '../contract/policy.ts';
+import { first, last } from '../crdt/lattice.ts';
 import { fromBase64Url } from '../lib/bytes.ts';
 import { audit } from '../object/audit-trail.ts';
 import {
   accountKey,
-  authorizationMade,
+  authorizationSpec,
   authorizationsOf,
   nameKey,
-  orderMade,
+  orderSpec,
   registerMember,
 } from '../object/records.ts';
-import { first, last } from '../record/lattice.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { stringMember } from '../web/member.ts';
 import { errorObject, problem } from '../web/problem.ts';
 import type { Call } from './request.ts';
@@ -52,7 +52,7 @@ export function takeAttestation(
   account: Draft,
 ): void {
   const object = attestationObject(stringMember(signed!.payload!, 'attObj'));
-  const { identifier, token } = authorizationMade(authorization);
+  const { identifier, token } = authorizationSpec(authorization);
   if (!isDevice(identifier))
     throw problem('serverInternal', 'device attestation requires a device identifier');
   const reading = tx.primitives.readAttestation({
@@ -63,7 +63,7 @@ export function takeAttestation(
     roots: policy.attestation?.roots ?? {},
     nowMs: tx.now.wallMs,
   });
-  const at = tx.stamp();
+  const at = tx.timestamp();
   const facts = { authorization: authorization.id, type: TYPE, name: identifier.value };
   if (reading.ok) {
     const { spkiHash, format } = reading.value;
@@ -80,7 +80,7 @@ export function takeAttestation(
 
 /** Throws where the key of a request is not the one in the device that the order names. */
 export function requireAttestedKey(tx: Transaction, order: Draft, spkiHash: string): void {
-  const { identifiers, authorizations } = orderMade(order);
+  const { identifiers, authorizations } = orderSpec(order);
   const proofs = authorizationsOf(tx, authorizations).filter((proof) => proof !== undefined);
   const attested = proofs.filter(
     (proof) => registerMember(proof, 'validated', 'spkiHash') === spkiHash,
@@ -100,7 +100,7 @@ function attestationObject(text: string | undefined): Uint8Array {
   }
   const tooLong = `"attObj" is longer than ${LIMITS.attestationLength} characters`;
   if (text.length > LIMITS.attestationLength) throw problem('malformed', tooLong);
-  const octets = fromBase64Url(text);
-  if (octets !== undefined) return octets;
+  const bytes = fromBase64Url(text);
+  if (bytes !== undefined) return bytes;
   throw problem('malformed', '"attObj" is not unpadded base64url');
 }

@@ -12,22 +12,22 @@ import {
   isForDomains,
   type OfferedType,
 } from '../contract/validation.ts';
+import type { Selection } from '../crdt/columns.ts';
+import { first, valueOf } from '../crdt/lattice.ts';
 import type { JsonObject } from '../lib/json.ts';
 import { formatTime } from '../lib/time.ts';
 import {
-  type AuthorizationMade,
+  type AuthorizationSpec,
+  activeChallenge,
   authorizationEndMs,
-  authorizationMade,
+  authorizationSpec,
   authorizationStatus,
   authorizationsOf,
   challengeStatus,
-  challengeUnderWay,
   nameKey,
   registerMember,
 } from '../object/records.ts';
-import type { Selection } from '../record/columns.ts';
-import { first, valueOf } from '../record/lattice.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { answer, type Outcome, waitFor } from '../web/answer.ts';
 import { stringMember } from '../web/member.ts';
 import { problem } from '../web/problem.ts';
@@ -78,7 +78,7 @@ export function updateAuthorization({ tx, policy, signed, ids }: Call): Outcome 
   const authorization = ownAuthorization(tx, signed!.account!.id, ids[0]!);
   const { payload } = signed!;
   if (payload !== undefined) deactivate(tx, authorization, payload);
-  else if (challengeUnderWay(authorization) !== undefined && !tx.memory.waited) {
+  else if (activeChallenge(authorization) !== undefined && !tx.memory.waited) {
     return waitFor('authorization', authorization.id, LIMITS.longPollMs);
   }
   return answer(200, {
@@ -143,7 +143,7 @@ function findCovers(
 
 /** For how long an authorization must last to be used again: a client needs time for its order. */
 export function lastsFor({ orderExpiryMs, authorizationExpiryMs }: Policy): number {
-  return Math.min(orderExpiryMs, authorizationExpiryMs / 2, LIMITS.reuseLeastMs);
+  return Math.min(orderExpiryMs, authorizationExpiryMs / 2, LIMITS.reuseMinMs);
 }
 
 /** Writes a new pending authorization and returns its id. */
@@ -171,7 +171,7 @@ export function createAuthorization(
     ...(identifier.type === 'email' && { mailSecret: tx.newId() }),
     challenges: challengesFor(policy, identifier, subdomains),
   };
-  tx.create('authorization', id, { made: first(tx.stamp(), made), status: 'pending' });
+  tx.create('authorization', id, { made: first(tx.timestamp(), made), status: 'pending' });
   return id;
 }
 
@@ -181,7 +181,7 @@ export function ownAuthorization(tx: Transaction, account: string, id: string): 
   if (authorization === undefined) {
     throw problem('malformed', 'authorization not found', { status: 404 });
   }
-  if (authorizationMade(authorization).account !== account) {
+  if (authorizationSpec(authorization).account !== account) {
     throw problem('unauthorized', 'this authorization belongs to another account');
   }
   return authorization;
@@ -205,9 +205,9 @@ export function challengeBody(policy: Policy, authorization: Draft, type: Offere
     // Clients stop polling a challenge that is not pending, so it stays so until it is decided.
     status: status === 'processing' ? 'pending' : status,
     // Also where it means nothing: clients read all challenges before they choose one.
-    token: authorizationMade(authorization).token,
+    token: authorizationSpec(authorization).token,
     ...(type === 'email-reply-00' && { from: policy.mail?.from ?? '' }),
-    ...(type === 'dns-persist-01' && recordMembers(policy, authorizationMade(authorization))),
+    ...(type === 'dns-persist-01' && recordMembers(policy, authorizationSpec(authorization))),
     ...(status === 'valid' && typeof atMs === 'number' && { validated: formatTime(atMs) }),
     ...(hasFailed && error !== undefined && { error }),
   };
@@ -218,7 +218,7 @@ function authorizationAnswer(
   policy: Policy,
   authorization: Draft,
 ): { readonly body: JsonObject; readonly retryAfterSecs?: number } {
-  const made = authorizationMade(authorization);
+  const made = authorizationSpec(authorization);
   const { type, value } = made.identifier;
   const body = {
     identifier: { type, value },
@@ -230,12 +230,12 @@ function authorizationAnswer(
     ...(made.wildcard && { wildcard: true }),
     ...(made.subdomains && { subdomainAuthAllowed: true }),
   };
-  const busy = challengeUnderWay(authorization) !== undefined;
+  const busy = activeChallenge(authorization) !== undefined;
   return { body, ...(busy && { retryAfterSecs: retryAfterSecs(authorization) }) };
 }
 
 /** §7.1.4: all of them while pending, afterwards the one that decided it. */
-function shownChallenges(authorization: Draft, made: AuthorizationMade): readonly OfferedType[] {
+function shownChallenges(authorization: Draft, made: AuthorizationSpec): readonly OfferedType[] {
   const decided = made.challenges.filter((type) => {
     const status = challengeStatus(authorization, type);
     return status === 'valid' || status === 'invalid';

@@ -4,12 +4,12 @@
 
 import type { CaPolicy, Policy } from '../contract/policy.ts';
 import { MTC_PROFILE } from '../contract/profile.ts';
+import { first } from '../crdt/lattice.ts';
 import type { Json, JsonObject } from '../lib/json.ts';
 import { CLOCK_GRACE_MS, formatTime, lasting } from '../lib/time.ts';
 import { type AutoRenewal, overlapMs } from '../object/auto-renewal.ts';
-import { certificateMade, orderMade, rung } from '../object/records.ts';
-import { first } from '../record/lattice.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import { certificateSpec, orderSpec, storedStatus } from '../object/records.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { optionalBoolean, optionalMember, optionalTime } from '../web/member.ts';
 import { type Problem, problem } from '../web/problem.ts';
 
@@ -89,7 +89,7 @@ function requirePossible(
 
 /** What an order shows besides: undefined where it is none of these. */
 export function renewalBody(order: Draft, url: string): JsonObject | undefined {
-  const { autoRenewal } = orderMade(order);
+  const { autoRenewal } = orderSpec(order);
   if (autoRenewal === undefined) return undefined;
   const { startMs, endMs, lifetimeMs, adjustMs, allowsGet } = autoRenewal;
   const canceledMs = canceledMsOf(order);
@@ -102,7 +102,7 @@ export function renewalBody(order: Draft, url: string): JsonObject | undefined {
       ...(adjustMs > 0 && { 'lifetime-adjust': adjustMs / 1000 }),
       ...(allowsGet && { 'allow-certificate-get': true }),
     },
-    ...(rung(order, 'status') === 'valid' && { 'star-certificate': `${url}/certificate` }),
+    ...(storedStatus(order, 'status') === 'valid' && { 'star-certificate': `${url}/certificate` }),
   };
 }
 
@@ -114,12 +114,12 @@ export function canceledMsOf({ fields }: Pick<Draft, 'fields'>): number | undefi
 
 /** Ends an order: nothing of it is made or shown any more. */
 export function cancel(tx: Transaction, { id }: Draft): void {
-  tx.put('order', id, { canceled: first(tx.stamp(), { atMs: tx.now.wallMs }) });
+  tx.put('order', id, { canceled: first(tx.timestamp(), { atMs: tx.now.wallMs }) });
 }
 
 /** The same for the order of a certificate that an operator has revoked. */
 export function cancelWith(tx: Transaction, certificate: Draft): void {
-  const { renewalOf } = certificateMade(certificate);
+  const { renewalOf } = certificateSpec(certificate);
   const order = renewalOf === undefined ? undefined : tx.get('order', renewalOf);
   if (order !== undefined && canceledMsOf(order) === undefined) cancel(tx, order);
 }

@@ -8,13 +8,13 @@ import { LIMITS } from '../contract/limits.ts';
 import { caById, type Policy } from '../contract/policy.ts';
 import { ATTEMPTED_TYPES, type AttemptedType, type CaaQuestion } from '../contract/validation.ts';
 import type { Json } from '../lib/json.ts';
-import { authorizationsOf, caOf, nameKey, orderMade, registerMember } from '../object/records.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import { authorizationsOf, caOf, nameKey, orderSpec, registerMember } from '../object/records.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { accountUrl } from './account-url.ts';
 
 /** What has to be asked before this order's certificate is signed; nothing when all is fresh. */
 export function caaQuestions(tx: Transaction, policy: Policy, order: Draft): CaaQuestion[] {
-  const made = orderMade(order);
+  const made = orderSpec(order);
   const { account, identifiers, authorizations } = made;
   const ca = caOf(made);
   const caaIdentities = caById(policy, ca)?.caaIdentities ?? [];
@@ -46,7 +46,7 @@ export function caaQuestions(tx: Transaction, policy: Policy, order: Draft): Caa
  * outlasts its authorizations.
  */
 export function methodsOf(tx: Transaction, order: Draft): readonly (AttemptedType | null)[] {
-  const proofs = authorizationsOf(tx, orderMade(order).authorizations);
+  const proofs = authorizationsOf(tx, orderSpec(order).authorizations);
   return proofs.map((proof) => methodOf(proof) ?? null);
 }
 

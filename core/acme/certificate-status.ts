@@ -4,7 +4,12 @@
 // Never here: signing, who may know (everybody may).
 
 import { formatTime } from '../lib/time.ts';
-import { certificateMade, issuedCertificate, registerMember, rung } from '../object/records.ts';
+import {
+  certificateSpec,
+  issuedCertificate,
+  registerMember,
+  storedStatus,
+} from '../object/records.ts';
 import { REVOCATION_REASONS } from '../object/revocation-reason.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { problem } from '../web/problem.ts';
@@ -18,12 +23,12 @@ export function certificateStatus(call: Call): Outcome {
   const ca = askedCa(call);
   // OpenSSL writes serial numbers in capitals.
   const certificate = issuedCertificate(tx, ids[1]!.toLowerCase());
-  if (certificate === undefined || certificateMade(certificate).ca !== ca.id) {
+  if (certificate === undefined || certificateSpec(certificate).ca !== ca.id) {
     throw problem('malformed', 'this certificate was not issued by this CA', { status: 404 });
   }
-  const { notBeforeMs } = certificateMade(certificate);
+  const { notBeforeMs } = certificateSpec(certificate);
   const headers = { 'Cache-Control': 'no-cache' };
-  if (rung(certificate, 'status') !== 'revoked') {
+  if (storedStatus(certificate, 'status') !== 'revoked') {
     return answer(200, { headers, body: { status: 'good', since: formatTime(notBeforeMs) } });
   }
   // A peer that lies may say that a certificate is revoked, and not since when or why.

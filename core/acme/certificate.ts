@@ -1,23 +1,23 @@
 // Certificates: download (RFC 8555 §7.4.2) and revocation (§7.6, RFC 5280 §5.3.1).
 // Invariant: revoking is a rung of a ladder; nothing takes it back.
 
+import { SERVER } from '../ca/own-certificate.ts';
 import type { Actor } from '../contract/event.ts';
 import { issuingCa, type Policy } from '../contract/policy.ts';
+import { first } from '../crdt/lattice.ts';
 import { toBase64 } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
 import { audit } from '../object/audit-trail.ts';
-import { certificatePath } from '../object/maker.ts';
-import { certificateMade, issuedCertificate, rung } from '../object/records.ts';
+import { certificatePath } from '../object/creator.ts';
+import { certificateSpec, issuedCertificate, storedStatus } from '../object/records.ts';
 import { isRevocationReason, REVOCATION_REASONS, reasonName } from '../object/revocation-reason.ts';
-import { first } from '../record/lattice.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { derMember, optionalMember, stringMember } from '../web/member.ts';
 import { problem, STALE } from '../web/problem.ts';
 import { reusableAuthorizations } from './authorization.ts';
 import { openedCa } from './ca-certificates.ts';
 import { isCompromised, reportCompromise } from './compromise.ts';
-import { SERVER } from './own-certificate.ts';
 import type { Call } from './request.ts';
 
 /** POST-as-GET cert/{serial}: leaf and intermediates. */
@@ -40,7 +40,7 @@ export function revokeCertificate(call: Call): Outcome {
     throw problem('malformed', '"certificate" must be the DER certificate in unpadded base64url');
   const certificate = findCertificate(tx, derMember(text, 'certificate'));
   const authority = authorityOver(call, certificate);
-  if (certificateMade(certificate).renewalOf !== undefined) {
+  if (certificateSpec(certificate).renewalOf !== undefined) {
     const detail = 'an auto-renewed (STAR) certificate cannot be revoked; cancel its order instead';
     throw problem('autoRenewalRevocationNotSupported', detail);
   }
@@ -62,10 +62,10 @@ export function revokeCertificate(call: Call): Outcome {
  */
 export function revoke(tx: Transaction, certificate: Draft, reason: number, who: Actor): boolean {
   const isCompromise = reason === REVOCATION_REASONS.keyCompromise;
-  const isNew = rung(certificate, 'status') !== 'revoked';
+  const isNew = storedStatus(certificate, 'status') !== 'revoked';
   if (!isNew && (!isCompromise || isCompromised(certificate))) return false;
   if (isNew) {
-    const revocation = first(tx.stamp(), { atMs: tx.now.wallMs, reason });
+    const revocation = first(tx.timestamp(), { atMs: tx.now.wallMs, reason });
     tx.put('certificate', certificate.id, { status: 'revoked', revocation });
   }
   if (isCompromise) reportCompromise(tx, certificate);
@@ -83,7 +83,7 @@ function download(
   if (certificate === undefined) {
     throw problem('malformed', 'certificate not found', { status: 404 });
   }
-  const { account, order } = certificateMade(certificate);
+  const { account, order } = certificateSpec(certificate);
   if (account !== signed!.account!.id) {
     throw problem('unauthorized', 'this certificate belongs to another account');
   }
@@ -106,7 +106,7 @@ export function chainOf(
   certificate: Draft,
   chain: 'chainPem' | 'fullChainPem' = 'chainPem',
 ): string {
-  const { ca, der } = certificateMade(certificate);
+  const { ca, der } = certificateSpec(certificate);
   return toPem(der) + (openedCa(policy, ca) ?? issuingCa(policy))[chain];
 }
 
@@ -124,7 +124,7 @@ function findCertificate(tx: Transaction, der: Uint8Array): Draft {
   if (!reading.ok)
     throw problem('malformed', `"certificate" is not a valid certificate: ${reading.reason}`);
   const found = issuedCertificate(tx, reading.value.serial);
-  if (found === undefined || certificateMade(found).der !== toBase64(der)) {
+  if (found === undefined || certificateSpec(found).der !== toBase64(der)) {
     // Any member may have issued it, at any time.
     const extras = { status: 404, asks: 'all' } as const;
     throw problem('malformed', 'this certificate was not issued by this CA', extras);
@@ -138,7 +138,7 @@ function findCertificate(tx: Transaction, der: Uint8Array): Draft {
  */
 function authorityOver(call: Call, certificate: Draft): 'key' | 'names' {
   const { account, key } = call.signed!;
-  const made = certificateMade(certificate);
+  const made = certificateSpec(certificate);
   if (account === undefined) {
     if (key.spkiHash === made.spkiHash) return 'key';
     throw problem('unauthorized', "the request is not signed with the certificate's key");

@@ -10,16 +10,16 @@ import {
   type OfferedType,
   type ValidationRequest,
 } from '../contract/validation.ts';
+import { first, last } from '../crdt/lattice.ts';
 import {
   accountKey,
-  authorizationMade,
+  activeChallenge,
+  authorizationSpec,
   authorizationStatus,
   challengeStatus,
-  challengeUnderWay,
   isMailing,
 } from '../object/records.ts';
-import { first, last } from '../record/lattice.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { errorObject, problem } from '../web/problem.ts';
 import { accountUrl } from './account-url.ts';
@@ -39,7 +39,7 @@ export function respondToChallenge(call: Call): Outcome {
   const account = signed!.account!;
   const authorization = ownAuthorization(tx, account.id, ids[0]!);
   const type = OFFERED_TYPES.find((known) => known === ids[1]);
-  if (type === undefined || !authorizationMade(authorization).challenges.includes(type)) {
+  if (type === undefined || !authorizationSpec(authorization).challenges.includes(type)) {
     throw problem('malformed', 'challenge not found', { status: 404 });
   }
   if (signed!.payload !== undefined) start(call, authorization, account, type);
@@ -69,11 +69,11 @@ export function concludeValidation(
     return;
   }
   const result = attempt.record === undefined ? found : judged(tx, authorization, found);
-  const at = tx.stamp();
+  const at = tx.timestamp();
   const facts = {
     authorization: id,
     type,
-    name: authorizationMade(authorization).identifier.value,
+    name: authorizationSpec(authorization).identifier.value,
   };
   if (result.ok && type === 'email-reply-00') {
     tx.put('authorization', id, { mail: 'sent' });
@@ -87,7 +87,7 @@ export function concludeValidation(
       type,
       atMs: tx.now.wallMs,
       ...(ca !== undefined && { ca }),
-      ...(untilMs < authorizationMade(authorization).expiresMs && { untilMs }),
+      ...(untilMs < authorizationSpec(authorization).expiresMs && { untilMs }),
     });
     tx.put('authorization', id, { [type]: 'valid', status: 'valid', validated });
     tx.log('debug', 'acme', 'validation succeeded', facts);
@@ -129,8 +129,8 @@ function askedCa(policy: Policy, { caaIdentities }: ValidationRequest): string |
 
 /** Asks for the probe of a challenge that is under way: at first, and again after a restart. */
 export function validateAgain(tx: Transaction, policy: Policy, authorization: Draft): void {
-  const type = challengeUnderWay(authorization);
-  const account = tx.get('account', authorizationMade(authorization).account);
+  const type = activeChallenge(authorization);
+  const account = tx.get('account', authorizationSpec(authorization).account);
   if (account === undefined || (type === undefined && !isMailing(authorization))) return;
   const request =
     type === undefined
@@ -153,7 +153,7 @@ function start(call: Call, authorization: Draft, account: Draft, type: OfferedTy
   if (status !== 'pending') {
     throw problem('malformed', `the authorization is ${status}; create a new order`);
   }
-  const other = challengeUnderWay(authorization);
+  const other = activeChallenge(authorization);
   if (other !== undefined) {
     throw problem(
       'malformed',
@@ -169,10 +169,10 @@ function start(call: Call, authorization: Draft, account: Draft, type: OfferedTy
   if (!policy.challengeTypes.includes(type)) {
     throw problem('unauthorized', `this CA no longer accepts ${type}; create a new order`);
   }
-  const owner = leases?.claimed(authorization, tx.stamp());
+  const owner = leases?.claimed(authorization, tx.timestamp());
   tx.put('authorization', authorization.id, {
     [type]: 'processing',
-    ...(above !== undefined && { above: first(tx.stamp(), above) }),
+    ...(above !== undefined && { above: first(tx.timestamp(), above) }),
     ...owner,
   });
   const current = tx.get('authorization', authorization.id)!;
@@ -183,7 +183,7 @@ function start(call: Call, authorization: Draft, account: Draft, type: OfferedTy
 /** Two nodes that did not know of each other may have begun with two challenges. */
 function isUnderWay(authorization: Draft, type: OfferedType): boolean {
   if (type === 'email-reply-00') return isMailing(authorization);
-  const isOpen = challengeUnderWay(authorization) !== undefined;
+  const isOpen = activeChallenge(authorization) !== undefined;
   return isOpen && challengeStatus(authorization, type) === 'processing';
 }
 
@@ -194,7 +194,7 @@ function validationRequest(
   account: Draft,
   type: ChallengeType,
 ): ValidationRequest {
-  const { identifier, wildcard, token } = authorizationMade(authorization);
+  const { identifier, wildcard, token } = authorizationSpec(authorization);
   const isPersistent = type === 'dns-persist-01';
   const formerAccountUrls = policy.formerBaseUrls.map((baseUrl) => {
     return accountUrl({ ...policy, baseUrl }, account.id);

@@ -4,12 +4,12 @@
 // that keep their key when they renew would otherwise be back with it the next day.
 // Invariant: a key that is here stays here.
 
+import { first } from '../crdt/lattice.ts';
+import type { RecordKey } from '../crdt/record.ts';
 import type { Json } from '../lib/json.ts';
-import { certificateMade, registerMember } from '../object/records.ts';
+import { certificateSpec, registerMember } from '../object/records.ts';
 import { REVOCATION_REASONS } from '../object/revocation-reason.ts';
-import { first } from '../record/lattice.ts';
-import type { RecordKey } from '../record/record.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 
 export const COMPROMISED = 'this key was reported as compromised; generate a new key';
 
@@ -26,8 +26,8 @@ export function compromiseRefusal(tx: Transaction, spkiHash: string): string | u
 
 /** Writes down that the key of a certificate is compromised. */
 export function reportCompromise(tx: Transaction, certificate: Draft): void {
-  const { kind, id } = compromiseOf(certificateMade(certificate).spkiHash);
-  const report = first(tx.stamp(), { atMs: tx.now.wallMs, serial: certificate.id });
+  const { kind, id } = compromiseOf(certificateSpec(certificate).spkiHash);
+  const report = first(tx.timestamp(), { atMs: tx.now.wallMs, serial: certificate.id });
   tx.put('certificate', certificate.id, { compromise: report });
   if (tx.get(kind, id) === undefined) tx.put(kind, id, { made: report });
 }
@@ -37,7 +37,7 @@ export function noteCompromises(tx: Transaction, serials: readonly string[]): vo
   tx.need(serials.map((id) => ({ kind: 'certificate', id })));
   const found = serials.map((id) => tx.get('certificate', id)).filter((one) => one !== undefined);
   const unnoted = found.filter((certificate) => !isCompromised(certificate));
-  tx.need(unnoted.map((certificate) => compromiseOf(certificateMade(certificate).spkiHash)));
+  tx.need(unnoted.map((certificate) => compromiseOf(certificateSpec(certificate).spkiHash)));
   for (const certificate of unnoted) reportCompromise(tx, certificate);
 }
 

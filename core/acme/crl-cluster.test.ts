@@ -64,7 +64,7 @@ test('RFC 5280 §5.2.3: two sides of a partition give their lists different numb
   assert.is(a!.number, b!.number, 'both counted to the same');
   const parted = [numbers(cluster, 'a').at(-1)!, numbers(cluster, 'b').at(-1)!];
   assert.is.not(parted[0], parted[1]);
-  cluster.mend();
+  cluster.heal();
   cluster.run(25);
   const all = pems.map(({ serial }) => serial).sort();
   for (const node of NAMES) {

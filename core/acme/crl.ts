@@ -13,12 +13,12 @@
 import { LIMITS } from '../contract/limits.ts';
 import type { CaPolicy } from '../contract/policy.ts';
 import { CLOCK_GRACE_MS } from '../lib/time.ts';
-import type { Transaction } from '../step/transaction.ts';
+import type { Transaction } from '../runtime/transaction.ts';
 import { answer, type Outcome, waitFor } from '../web/answer.ts';
 import { problem } from '../web/problem.ts';
 import { askedCa } from './ca-certificates.ts';
+import type { CrlCache } from './crl-cache.ts';
 import type { Call } from './request.ts';
-import type { RevocationLists } from './revocation-lists.ts';
 
 /** GET /ca/crl: a list that was ordered after everything the asker may have seen. */
 export function revocationList(call: Call): Outcome {
@@ -52,7 +52,7 @@ export function revocationList(call: Call): Outcome {
 /** Takes in a list that was signed, and wakes who waits for it. */
 export function concludeList(
   tx: Transaction,
-  lists: RevocationLists,
+  lists: CrlCache,
   ca: string,
   number: number,
   der: Uint8Array,
@@ -61,7 +61,7 @@ export function concludeList(
   tx.notify({ kind: 'crl', id: ca });
 }
 
-function order(tx: Transaction, ca: CaPolicy, lists: RevocationLists): void {
+function order(tx: Transaction, ca: CaPolicy, lists: CrlCache): void {
   const { number: before, shown: stored } = tx.get('crl', ca.id)?.fields ?? {};
   const last = lists.current(ca.id);
   const shown = last === undefined ? stored : last.thisUpdateMs;
@@ -90,6 +90,6 @@ function order(tx: Transaction, ca: CaPolicy, lists: RevocationLists): void {
 
 /** 32 bits of the origin, which is this process: not even a copy of this database has them. */
 function tagOf({ primitives, replica }: Transaction): number {
-  const octets = primitives.sha256(`crl number/${replica.origin}`).subarray(0, 4);
-  return octets.reduce((sum, octet) => sum * 256 + octet, 0);
+  const bytes = primitives.sha256(`crl number/${replica.origin}`).subarray(0, 4);
+  return bytes.reduce((sum, byte) => sum * 256 + byte, 0);
 }

@@ -145,7 +145,7 @@ test('a removal is not undone by a node that puts the key back across a partitio
   configure(cluster, 'a', []);
   cluster.rig('b').advance(5);
   configure(cluster, 'b', [['key-1', SECRET]]);
-  cluster.mend();
+  cluster.heal();
   cluster.run(25);
   expectKey(cluster, false);
 });
@@ -189,7 +189,7 @@ test('used on two sides of a partition: one account stands, the other is revoked
   const other = new Client(cluster.rig('b'));
   accepted(register(other), 201);
   const { body: order } = accepted(other.order(['b.example.com']), 201);
-  cluster.mend();
+  cluster.heal();
   cluster.run(25);
   for (const node of NAMES) {
     const rig = cluster.rig(node);

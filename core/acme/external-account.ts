@@ -12,10 +12,11 @@
 //
 // Invariant: no secret leaves this file unsealed but as the key of a MAC, or hashed.
 
-import type { Chore } from '../contract/input.ts';
+import type { JobInput } from '../contract/input.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Policy } from '../contract/policy.ts';
 import type { KeyFacts } from '../contract/primitives.ts';
+import { first, last, valueOf } from '../crdt/lattice.ts';
 import { fromBase64Url, toBase64Url } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
 import { audit } from '../object/audit-trail.ts';
@@ -26,9 +27,8 @@ import {
   REMOVED,
   relisted,
 } from '../object/eab-listing.ts';
-import { externalKeyId, registerMember, rung } from '../object/records.ts';
-import { first, last, valueOf } from '../record/lattice.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import { externalKeyId, registerMember, storedStatus } from '../object/records.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { parseExternalAccountBinding, verifyExternalAccountBinding } from '../web/jws.ts';
 import { optionalMember } from '../web/member.ts';
 import { problem, STALE } from '../web/problem.ts';
@@ -72,7 +72,7 @@ export function bindExternalAccount(
   if (record !== undefined && isWithdrawn(record)) {
     throw problem('unauthorized', 'the EAB key was revoked; ask for a new one');
   }
-  const made = record?.fields['made'] ?? first(tx.stamp(), { createdMs: tx.now.wallMs });
+  const made = record?.fields['made'] ?? first(tx.timestamp(), { createdMs: tx.now.wallMs });
   if (record !== undefined && isForMany(record)) {
     return { kid: inner.kid, jws: binding, isShared: true };
   }
@@ -84,7 +84,7 @@ export function bindExternalAccount(
   if (user !== undefined && user !== account) {
     throw problem('unauthorized', 'the EAB key has already been used; ask for a new one');
   }
-  const used = record?.fields['used'] ?? first(tx.stamp(), { account });
+  const used = record?.fields['used'] ?? first(tx.timestamp(), { account });
   tx.put('eab', id, { made, status: 'active', used });
   return { kid: inner.kid, jws: binding };
 }
@@ -99,7 +99,7 @@ export function createKey(
   const { kid, content, isShared } = key;
   const id = externalKeyId(tx.primitives, kid);
   if (tx.get('eab', id) !== undefined || policy.eabKeys.has(kid)) return false;
-  const at = tx.stamp();
+  const at = tx.timestamp();
   const made = { createdMs: tx.now.wallMs, ...(isShared && { isShared }) };
   const sealed = toBase64Url(tx.primitives.seal(sealingKey, contextOf(id), content));
   tx.put('eab', id, { made: first(at, made), status: 'active', secret: first(at, sealed) });
@@ -130,21 +130,21 @@ export function withdrawKey(
   if (record === undefined && !policy.eabKeys.has(kid)) return undefined;
   const usedBy = (record && registerMember(record, 'used', 'account')) ?? null;
   if (record !== undefined && isWithdrawn(record)) return { usedBy, isNew: false };
-  const made = record?.fields['made'] ?? first(tx.stamp(), { createdMs: tx.now.wallMs });
+  const made = record?.fields['made'] ?? first(tx.timestamp(), { createdMs: tx.now.wallMs });
   tx.put('eab', id, { made, status: 'revoked' });
   audit(tx, { kind: 'eab-revoked', kid, by });
   return { usedBy, isNew: true };
 }
 
 /** Records the keys that this node's config file lists, a page at a time. Returns the next page. */
-export function publishKeys(tx: Transaction, held: Held, chore: Chore): Chore {
+export function publishKeys(tx: Transaction, held: Held, chore: JobInput): JobInput {
   const { eabKeys } = held.policy;
   const kids = [...eabKeys.keys()].filter((kid) => kid > chore.afterId).sort();
   const page = kids.slice(0, LIMITS.selectionPage);
   tx.need(page.map((kid) => ({ kind: 'eab', id: externalKeyId(tx.primitives, kid) })));
   for (const kid of page) publish(tx, held, kid, eabKeys.get(kid)!);
   if (kids.length > page.length) return { ...chore, afterId: page.at(-1)! };
-  return { ...chore, chore: 'removed-external-accounts', afterId: '' };
+  return { ...chore, job: 'removed-external-accounts', afterId: '' };
 }
 
 /** Disables a key that this node's config file used to list and no longer does. */
@@ -180,7 +180,7 @@ function publish(
   const fingerprint = fingerprintOf(tx, id, secret);
   const listed = relisted(record, node, fingerprint);
   if (listed !== undefined) {
-    const made = record?.fields['made'] ?? first(tx.stamp(), { createdMs: tx.now.wallMs });
+    const made = record?.fields['made'] ?? first(tx.timestamp(), { createdMs: tx.now.wallMs });
     tx.put('eab', id, { made, status: 'active', listed });
     audit(tx, { kind: 'eab-listed', kid });
   }
@@ -196,9 +196,9 @@ function publish(
   // Nodes that do not list the key get its secret from the record.
   const sealed = toBase64Url(tx.primitives.seal(sealingKey, contextOf(id), secret));
   const { secret: original, replacement } = current.fields;
-  if (original === undefined) tx.put('eab', id, { secret: first(tx.stamp(), sealed) });
+  if (original === undefined) tx.put('eab', id, { secret: first(tx.timestamp(), sealed) });
   else if ((listed !== undefined || isAgreed) && valueOf(replacement ?? original) !== sealed) {
-    tx.put('eab', id, { replacement: last(replacement, tx.stamp(), sealed) });
+    tx.put('eab', id, { replacement: last(replacement, tx.timestamp(), sealed) });
   }
 }
 
@@ -217,7 +217,7 @@ function secretOf(
     return sealed && tx.primitives.unseal(sealingKey, contextOf(id), sealed);
   };
   if (configured === undefined && entriesOf(record).length === 0) return stored('secret');
-  if (tx.isAlone) return configured;
+  if (tx.isSingleNode) return configured;
   // This node's file counts at once, before the chore has recorded it.
   const own = configured === undefined ? REMOVED : fingerprintOf(tx, id, configured);
   const agreed = agreedFingerprint(relisted(record, node, own) ?? entriesOf(record));
@@ -237,7 +237,7 @@ function isForMany(record: Draft): boolean {
 }
 
 function isWithdrawn(record: Draft): boolean {
-  return rung(record, 'status') === 'revoked' || record.fields['deleted'] !== undefined;
+  return storedStatus(record, 'status') === 'revoked' || record.fields['deleted'] !== undefined;
 }
 
 function contextOf(id: string): string {

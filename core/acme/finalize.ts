@@ -2,7 +2,6 @@
 // certificate is stored. Invariant: an order that has a CSR never takes another one, and asking
 // again with the same one gets the same answer.
 
-import type { Leases } from '../cluster/leases.ts';
 import { isDevice } from '../contract/device.ts';
 import { csrNamesMistake } from '../contract/identifier.ts';
 import {
@@ -13,18 +12,19 @@ import {
 } from '../contract/issuance.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Policy } from '../contract/policy.ts';
+import { type First, first, valueOf } from '../crdt/lattice.ts';
+import type { Leases } from '../lease/leases.ts';
 import type { JsonObject } from '../lib/json.ts';
 import { audit } from '../object/audit-trail.ts';
 import {
   accountKey,
   authorizationsOf,
   caOf,
-  orderMade,
+  orderSpec,
   orderStatus,
   registerMember,
 } from '../object/records.ts';
-import { type First, first, valueOf } from '../record/lattice.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { answer, type Outcome, waitFor } from '../web/answer.ts';
 import { derMember, stringMember } from '../web/member.ts';
 import { errorObject, problem } from '../web/problem.ts';
@@ -49,8 +49,8 @@ export function finalizeOrder({ tx, policy, leases, signed, ids }: Call): Outcom
   if (csr === undefined) throw problem('malformed', 'finalize requires a payload with a "csr"');
   const status = orderStatus(tx, order);
   if (status === 'ready') {
-    openedCa(policy, caOf(orderMade(order)));
-    requireLasting(order, authorizationsOf(tx, orderMade(order).authorizations));
+    openedCa(policy, caOf(orderSpec(order)));
+    requireLasting(order, authorizationsOf(tx, orderSpec(order).authorizations));
     decide(tx, policy, leases, order, checkCsr(tx, account, order, csr));
     return waitFor('order', order.id, LIMITS.finalizeWaitMs);
   }
@@ -132,7 +132,7 @@ export function concludeIssuance(
     return;
   }
   const { serial, ...issued } = result.certificate;
-  const ordered = orderMade(order);
+  const ordered = orderSpec(order);
   const { account, identifiers, replaced, profile, autoRenewal } = ordered;
   const renewalOf = autoRenewal === undefined ? ordered.renewalOf : id;
   const names = identifiers.map(({ type, value }) => ({ type, value }));
@@ -165,7 +165,7 @@ function logged(
 
 function fail(tx: Transaction, { id, fields }: Draft, result: Denial): void {
   // A faulty peer can send an order that is processing and has no CSR.
-  const at = (fields['csr'] as First | undefined)?.at ?? tx.stamp();
+  const at = (fields['csr'] as First | undefined)?.at ?? tx.timestamp();
   const error = first(at, errorObject(result.problem, result.detail));
   tx.put('order', id, { error, status: 'invalid' });
   const kind = result.problem === 'serverInternal' ? 'issuance-failed' : 'issuance-denied';
@@ -191,7 +191,7 @@ function leaveToKeepers(
  * the same certificate, and even revoked it: then there is a record to join, which has to be read.
  */
 function writeCertificate(tx: Transaction, serial: string, fields: Draft['fields']): void {
-  if (tx.isAlone) tx.create('certificate', serial, fields);
+  if (tx.isSingleNode) tx.create('certificate', serial, fields);
   else tx.put('certificate', serial, fields);
 }
 
@@ -203,8 +203,8 @@ function decide(
   request: JsonObject,
 ): void {
   // One stamp for both: where two nodes decide, one of them has CSR and lease.
-  const at = tx.stamp();
-  const isRenewed = orderMade(order).autoRenewal !== undefined;
+  const at = tx.timestamp();
+  const isRenewed = orderSpec(order).autoRenewal !== undefined;
   const methods = isRenewed ? { methods: methodsOf(tx, order) } : {};
   tx.put('order', order.id, {
     csr: first(at, { ...request, atMs: tx.now.wallMs, ...methods }),
@@ -231,11 +231,11 @@ function notReady(status: string): Error {
 /** §7.4: the CSR has exactly the order's names, and no account key. Returns what the order stores. */
 function checkCsr(tx: Transaction, account: Draft, order: Draft, csr: string): JsonObject {
   if (csr.length > LIMITS.csrLength) throw problem('badCSR', 'the CSR is too large');
-  const devices = orderMade(order).identifiers.filter(isDevice);
+  const devices = orderSpec(order).identifiers.filter(isDevice);
   const reading = tx.primitives.readCsr(derMember(csr, 'csr'), devices);
   if (!reading.ok) throw problem('badCSR', reading.reason);
   const { names, spkiHash, thumbprint, keyType } = reading.value;
-  const mistake = csrNamesMistake(orderMade(order).identifiers, names);
+  const mistake = csrNamesMistake(orderSpec(order).identifiers, names);
   if (mistake !== undefined) throw problem('badCSR', mistake);
   if (devices.length > 0) requireAttestedKey(tx, order, spkiHash);
   tx.need([compromiseOf(spkiHash), ...placesOfKey(tx, thumbprint)]);

@@ -16,7 +16,7 @@ import { domainOf } from '../contract/mail-address.ts';
 import { constraintAgainst } from '../contract/name-constraints.ts';
 import { type CaPolicy, caById, type Policy } from '../contract/policy.ts';
 import type { AccountStatus } from '../object/records.ts';
-import type { Draft } from '../step/transaction.ts';
+import type { Draft } from '../runtime/transaction.ts';
 import { aLabelFault } from './a-label.ts';
 import { refusalOfDevice } from './attestation.ts';
 import { COMPROMISED } from './compromise.ts';

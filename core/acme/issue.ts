@@ -6,8 +6,8 @@ import type { IssueRequest, LogProof } from '../contract/issuance.ts';
 import type { Policy } from '../contract/policy.ts';
 import { fromBase64Url } from '../lib/bytes.ts';
 import { termOf } from '../object/auto-renewal.ts';
-import { accountStatus, bindingOf, caOf, orderMade, registerMember } from '../object/records.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import { accountStatus, caOf, eabKeyOf, orderSpec, registerMember } from '../object/records.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { type Problem, problem } from '../web/problem.ts';
 import { caaQuestions } from './caa.ts';
 import { compromiseOf, compromiseRefusal } from './compromise.ts';
@@ -41,7 +41,7 @@ export function denialOf(
   order: Draft,
   signedKey?: string,
 ): Denial | undefined {
-  const made = orderMade(order);
+  const made = orderSpec(order);
   const { identifiers, profile, terms } = made;
   const record = tx.get('account', made.account);
   const account = record && { record, status: accountStatus(tx, record) };
@@ -57,11 +57,11 @@ export function denialOf(
 
 /** Loads the records that the gate reads for these orders in two batches, instead of one by one. */
 export function loadForGate(tx: Transaction, orders: readonly Draft[]): void {
-  const accounts = orders.map((order) => ({ kind: 'account', id: orderMade(order).account }));
+  const accounts = orders.map((order) => ({ kind: 'account', id: orderSpec(order).account }));
   const keys = orders.flatMap((order) => keyOf(tx, order) ?? []);
   tx.need([...accounts, ...keys.map(({ spkiHash }) => compromiseOf(spkiHash))]);
   const found = accounts.flatMap(({ kind, id }) => tx.get(kind, id) ?? []);
-  tx.need(found.flatMap((account) => bindingOf(tx.primitives, account) ?? []));
+  tx.need(found.flatMap((account) => eabKeyOf(tx.primitives, account) ?? []));
 }
 
 /** The error response for a denial that leaves the order unchanged. */
@@ -76,7 +76,7 @@ function keyOf(tx: Transaction, order: Draft): Omit<SubjectKey, 'isCompromised'>
   const keyType = registerMember(order, 'csr', 'keyType');
   if (typeof spkiHash === 'string' && typeof keyType === 'string') return { spkiHash, keyType };
   const der = fromBase64Url(String(registerMember(order, 'csr', 'csr')));
-  const reading = der && tx.primitives.readCsr(der, orderMade(order).identifiers.filter(isDevice));
+  const reading = der && tx.primitives.readCsr(der, orderSpec(order).identifiers.filter(isDevice));
   return reading?.ok ? reading.value : undefined;
 }
 
@@ -86,7 +86,7 @@ function keyOf(tx: Transaction, order: Draft): Omit<SubjectKey, 'isCompromised'>
  * a partition its names can be validated at two moments.
  */
 function issueRequest(order: Draft): IssueRequest {
-  const made = orderMade(order);
+  const made = orderSpec(order);
   const { createdMs, identifiers, autoRenewal, terms } = made;
   const { notBeforeMs, notAfterMs } = autoRenewal === undefined ? made : termOf(order, 0);
   return {

@@ -1,9 +1,9 @@
 // Account key rollover (RFC 8555 §7.3.5). Invariant: the new key has signed, and belongs to no
 // account; the old one never opens another account.
 
+import { first, last } from '../crdt/lattice.ts';
 import { audit } from '../object/audit-trail.ts';
 import { accountKey } from '../object/records.ts';
-import { first, last } from '../record/lattice.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { parseInnerKeyChange, parsePayload, verifyJws } from '../web/jws.ts';
 import { stringMember } from '../web/member.ts';
@@ -52,7 +52,7 @@ export function changeKey(call: Call): Outcome {
     });
   }
   requireRoomForKey(call, account);
-  const at = tx.stamp();
+  const at = tx.timestamp();
   // A key the account had before is bound to it already, and what is decided first stays. It is written
   // first, so that no node knows of the account with this key and cannot find it by the key.
   if (holder.former === undefined) {

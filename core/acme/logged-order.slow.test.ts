@@ -16,7 +16,7 @@ test('however many orders wait, each of them gets its certificate', () => {
     const id = `${one.id.slice(0, -5)}${10_000 + number}`;
     database.set(`order/${id}`, { ...one, id });
   }
-  const log = { ...policy.log, besideKey: before.besideKey! };
+  const log = { ...policy.log, voteFile: before.voteFile! };
   const rig = new Rig({ node: 'a', policy: { ...policy, log }, issuer, database, facts });
   const isDone = (): boolean => {
     return rig.select({ kind: 'order', state: 'processing', limit: 1 }).length === 0;

@@ -1,11 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { LIMITS } from '../contract/limits.ts';
+import type { First } from '../crdt/lattice.ts';
 import { type DurableVotes, IssuanceLog } from '../issuance-log/issuance-log.ts';
 import { batchesFrom, entriesOfTile, orderName, serialAt } from '../issuance-log/rows.ts';
 import { toBase64 } from '../lib/bytes.ts';
-import type { First } from '../record/lattice.ts';
-import type { Transaction } from '../step/transaction.ts';
+import type { Transaction } from '../runtime/transaction.ts';
 import { path } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { PRIMITIVES, Rig } from '../testing/rig.ts';
@@ -215,7 +215,7 @@ test('while the log pauses the order is being processed, and then goes on', () =
   assert.is(status, 'processing');
   cluster.run(6);
   assert.is(client.post(url, undefined).body['status'], 'processing');
-  cluster.mend();
+  cluster.heal();
   cluster.run(20);
   assert.is(client.post(url, undefined).body['status'], 'valid');
 });

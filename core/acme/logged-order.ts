@@ -7,15 +7,15 @@ import type { LogProof } from '../contract/issuance.ts';
 import { LIMITS } from '../contract/limits.ts';
 import { LOG_CA, type LogOrder, type SignedLog } from '../contract/log.ts';
 import { caById, type Policy } from '../contract/policy.ts';
+import { type First, first } from '../crdt/lattice.ts';
+import type { Record } from '../crdt/record.ts';
 import { tilesOf } from '../issuance-log/append.ts';
 import { inclusionProof } from '../issuance-log/proof.ts';
 import { orderIn, orderName, placeKey, placeOf } from '../issuance-log/rows.ts';
-import type { Keeper } from '../issuance-log/work.ts';
+import type { LogReplica } from '../issuance-log/work.ts';
 import { toBase64 } from '../lib/bytes.ts';
-import { caOf, orderMade } from '../object/records.ts';
-import { type First, first } from '../record/lattice.ts';
-import type { Record } from '../record/record.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import { caOf, orderSpec } from '../object/records.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 
 /** The certificate of an order can be asked for again, with this. */
 export interface ProvenOrder {
@@ -28,7 +28,7 @@ export interface ProvenOrder {
  * waits for one that does. One that has expired waits no longer.
  */
 export function isForKeepers({ now }: Transaction, policy: Policy, order: Draft): boolean {
-  const made = orderMade(order);
+  const made = orderSpec(order);
   // Where there has never been a log, a CA of its own can have that name.
   const isOfLog = caOf(made) === LOG_CA && !caById(policy, LOG_CA)?.chainPem;
   return isOfLog && policy.log === undefined && now.wallMs < made.expiresMs;
@@ -36,7 +36,7 @@ export function isForKeepers({ now }: Transaction, policy: Policy, order: Draft)
 
 /** An order record was written, or came: its entry may have to get into the log. */
 export function noteEntry(
-  keeper: Keeper | undefined,
+  keeper: LogReplica | undefined,
   { id, fields }: Pick<Record, 'id' | 'fields'>,
   monoMs: number,
 ): void {
@@ -47,7 +47,7 @@ export function noteEntry(
 /** Has an entry written for an order of this node. Returns why that cannot be. */
 export function awaitEntry(
   tx: Transaction,
-  keeper: Keeper | undefined,
+  keeper: LogReplica | undefined,
   order: Draft,
   entry: string,
 ): string | undefined {
@@ -70,7 +70,7 @@ export function awaitEntry(
  */
 export function takeProvenOrders(
   tx: Transaction,
-  keeper: Keeper | undefined,
+  keeper: LogReplica | undefined,
   { log, subtrees }: LogOrder,
   { signatures }: SignedLog,
   use: (orders: readonly ProvenOrder[]) => void,

@@ -3,10 +3,10 @@
 import { hash } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { OWNERSHIP_TTL_MS } from '../cluster/leases.ts';
 import type { MailReplyCommand } from '../contract/input.ts';
 import type { MailPolicy } from '../contract/policy.ts';
 import type { ValidationRequest } from '../contract/validation.ts';
+import { OWNERSHIP_TTL_MS } from '../lease/leases.ts';
 import { Client, type JsonBody, path, type Reply, read } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { accepted, refused } from '../testing/expect.ts';
@@ -80,14 +80,14 @@ test('§3: one part of the token goes by mail, the other with the challenge; bot
   assert.is(person.answer(part1, response)['proven'], true, 'mail servers may say it twice');
 });
 
-test('§3, item 6: both parts can be joined as text or as octets', () => {
+test('§3, item 6: both parts can be joined as text or as bytes', () => {
   const person = Person.of();
   const part2 = person.challenge(person.want(ALICE).body)['token'];
   const part1 = person.mails[0]!.mailToken!;
-  const octets = [part1, part2].map((part) => Buffer.from(part, 'base64url'));
-  assert.is(Buffer.concat(octets).toString('base64url'), part1 + part2);
+  const bytes = [part1, part2].map((part) => Buffer.from(part, 'base64url'));
+  assert.is(Buffer.concat(bytes).toString('base64url'), part1 + part2);
   assert.ok(
-    octets.every(({ length }) => length >= 16),
+    bytes.every(({ length }) => length >= 16),
     'of 128 bits at least',
   );
 });

@@ -9,17 +9,17 @@ import type { MailReplyCommand } from '../contract/input.ts';
 import { domainOf, isSameAddress } from '../contract/mail-address.ts';
 import { issuingCa, type Policy } from '../contract/policy.ts';
 import type { ValidationRequest } from '../contract/validation.ts';
+import { first, last } from '../crdt/lattice.ts';
 import { toBase64Url } from '../lib/bytes.ts';
 import { audit } from '../object/audit-trail.ts';
 import {
-  type AuthorizationMade,
+  type AuthorizationSpec,
   accountKey,
-  authorizationMade,
+  authorizationSpec,
   authorizationStatus,
 } from '../object/records.ts';
-import { first, last } from '../record/lattice.ts';
-import { done, notReady, peersUnreachable } from '../step/command-answer.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import { done, notReady, peersUnreachable } from '../runtime/result.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { errorObject, type ProblemType } from '../web/problem.ts';
 import { accountUrl } from './account-url.ts';
 import type { Call } from './request.ts';
@@ -31,10 +31,10 @@ const TOKEN = /^[\w-]{44,64}$/;
 
 /**
  * Part 1: which authorization it is, and its secret. The characters are whole groups of four, so that it
- * is the same whether a client joins both parts as text or as the octets that they stand for.
+ * is the same whether a client joins both parts as text or as the bytes that they stand for.
  */
 function mailToken(authorization: Draft): string {
-  return authorization.id + authorizationMade(authorization).mailSecret;
+  return authorization.id + authorizationSpec(authorization).mailSecret;
 }
 
 /** Why an identifier of this type can have no certificate here, whoever reads its mail. */
@@ -53,7 +53,7 @@ export function refusalOfAddress(
 /** Has the mail sent that asks whoever reads it for an answer (§3.1). */
 export function askByMail({ tx, policy, leases, signed }: Call, id: string): void {
   const authorization = tx.get('authorization', id)!;
-  const owner = leases?.claimed(authorization, tx.stamp());
+  const owner = leases?.claimed(authorization, tx.timestamp());
   tx.put('authorization', id, { mail: 'processing', ...owner });
   const request = mailRequest(tx, policy, authorization, signed!.account!);
   tx.emit({ kind: 'validate', authorization: id, request });
@@ -66,7 +66,7 @@ export function mailRequest(
   authorization: Draft,
   account: Draft,
 ): ValidationRequest {
-  const { identifier, wildcard, token } = authorizationMade(authorization);
+  const { identifier, wildcard, token } = authorizationSpec(authorization);
   return {
     type: TYPE,
     ...{ identifier, wildcard, token },
@@ -81,7 +81,7 @@ export function mailRequest(
 
 /** §3, item 6: of both parts together. */
 function keyAuthorization(authorization: Draft, account: Draft): string {
-  const { token } = authorizationMade(authorization);
+  const { token } = authorizationSpec(authorization);
   return `${mailToken(authorization)}${token}.${accountKey(account).thumbprint}`;
 }
 
@@ -95,14 +95,14 @@ export function takeMailReply(
   if (unready !== undefined) return notReady(unready);
   const authorization = askedBy(tx, reply.token);
   if (authorization === undefined) {
-    if (!tx.askMembers('a refusal')) {
+    if (!tx.syncBarrier('a refusal')) {
       return peersUnreachable('this node has no challenge for this email');
     }
     const detail = 'the subject does not match any recent challenge email from this CA';
     tx.log('info', 'acme', 'ignored an incoming email', { from: reply.from, detail });
     return judged(false, detail);
   }
-  const made = authorizationMade(authorization);
+  const made = authorizationSpec(authorization);
   const status = authorizationStatus(authorization, tx.now.wallMs);
   if (status !== 'pending')
     return judged(status === 'valid', `the order for this email is ${status}`);
@@ -123,7 +123,7 @@ export function takeMailReply(
     audit(tx, { kind: 'mail-reply-rejected', ...facts, detail, by });
     return refuse(tx, authorization, 'invalid', 'incorrectResponse', detail);
   }
-  const validated = first(tx.stamp(), { type: TYPE, atMs: tx.now.wallMs });
+  const validated = first(tx.timestamp(), { type: TYPE, atMs: tx.now.wallMs });
   tx.put('authorization', authorization.id, { [TYPE]: 'valid', status: 'valid', validated });
   audit(tx, { kind: 'mail-reply-accepted', ...facts, by });
   return judged(true, `${made.identifier.value} is validated`);
@@ -139,7 +139,7 @@ function askedBy(tx: Transaction, token: string): Draft | undefined {
 /** Why the mail says nothing about the address, if so: then another one may still do. */
 function doubtAbout(
   { from, response, fault }: MailReplyCommand,
-  { identifier: { value } }: AuthorizationMade,
+  { identifier: { value } }: AuthorizationSpec,
 ): string | undefined {
   if (!isSameAddress(from, value)) return `the reply came from ${from} instead of ${value}`;
   if (fault !== undefined) return `the reply from ${from} was rejected: ${fault}`;
@@ -155,7 +155,7 @@ function refuse(
   problem: ProblemType,
   detail: string,
 ): WebResponse {
-  const error = last(authorization.fields['error'], tx.stamp(), errorObject(problem, detail));
+  const error = last(authorization.fields['error'], tx.timestamp(), errorObject(problem, detail));
   tx.put('authorization', authorization.id, { [TYPE]: status, status, error });
   return judged(false, detail);
 }

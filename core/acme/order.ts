@@ -6,20 +6,20 @@ import { isDevice } from '../contract/device.ts';
 import { type Identifier, sortIdentifiers } from '../contract/identifier.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { CaPolicy, Policy } from '../contract/policy.ts';
+import { first, last, valueOf } from '../crdt/lattice.ts';
 import type { Json, JsonObject } from '../lib/json.ts';
 import { formatTime, graceOf } from '../lib/time.ts';
-import { certificatePath } from '../object/maker.ts';
+import { certificatePath } from '../object/creator.ts';
 import {
   authorizationEndMs,
   authorizationsOf,
-  type OrderMade,
-  orderMade,
+  type OrderSpec,
+  orderSpec,
   orderStatus,
   proofsOf,
   registerMember,
 } from '../object/records.ts';
-import { first, last, valueOf } from '../record/lattice.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { answer, type Outcome, waitFor } from '../web/answer.ts';
 import { optionalString } from '../web/member.ts';
 import { errorObject, type Problem, problem, type Subproblem } from '../web/problem.ts';
@@ -63,7 +63,7 @@ export function newOrder(call: Call): Outcome {
     return held ?? authorize(call, identifier, ancestors);
   });
   const id = tx.newObjectId();
-  const at = tx.stamp();
+  const at = tx.timestamp();
   const expiries = authorizationsOf(tx, authorizations).map((authorization) => {
     return authorizationEndMs(authorization!);
   });
@@ -118,7 +118,7 @@ export function orderAnswer(
 export function ownOrder(tx: Transaction, account: string, id: string): Draft {
   const order = tx.get('order', id);
   if (order === undefined) throw problem('malformed', 'order not found', { status: 404 });
-  if (orderMade(order).account !== account) {
+  if (orderSpec(order).account !== account) {
     throw problem('unauthorized', 'this order belongs to another account');
   }
   return order;
@@ -129,7 +129,7 @@ export function orderUrl(policy: Policy, id: string): string {
 }
 
 function orderBody(tx: Transaction, policy: Policy, order: Draft): JsonObject {
-  const made = orderMade(order);
+  const made = orderSpec(order);
   const { identifiers, authorizations, createdMs, expiresMs, notAfterMs, replaces, profile } = made;
   // What nobody asked for is not shown.
   const isOurs = made.notBeforeMs === createdMs - graceOf(made.terms?.validityMs);
@@ -161,7 +161,7 @@ function orderBody(tx: Transaction, policy: Policy, order: Draft): JsonObject {
 function orderError(tx: Transaction, order: Draft): Json {
   const stored = valueOf(order.fields['error']);
   if (stored !== undefined) return stored;
-  const { expiresMs } = orderMade(order);
+  const { expiresMs } = orderSpec(order);
   if (expiresMs <= tx.now.wallMs) return errorObject('malformed', 'the order has expired');
   const lost = proofsOf(tx, order).find((status) => status !== 'valid' && status !== 'pending');
   return errorObject('unauthorized', `an authorization of this order is ${lost}`);
@@ -248,7 +248,7 @@ function issuerFields(
   ca: CaPolicy,
   choice: Choice | undefined,
   identifiers: readonly Identifier[],
-): Pick<OrderMade, 'ca' | 'profile' | 'terms'> {
+): Pick<OrderSpec, 'ca' | 'profile' | 'terms'> {
   const { id } = ca;
   if (choice !== undefined) {
     const { name, profile } = choice;

@@ -11,18 +11,18 @@
 import { readDnsName } from '../contract/identifier.ts';
 import { issuingCa, type Policy } from '../contract/policy.ts';
 import type { ValidationResult, WantedRecord } from '../contract/validation.ts';
+import { LATTICES, valueOf } from '../crdt/lattice.ts';
 import type { Json, JsonObject } from '../lib/json.ts';
 import { formatTime } from '../lib/time.ts';
 import {
-  type AuthorizationMade,
+  type AuthorizationSpec,
   accountKey,
   accountStatus,
-  authorizationMade,
-  orderMade,
+  authorizationSpec,
+  orderSpec,
   registerMember,
 } from '../object/records.ts';
-import { LATTICES, valueOf } from '../record/lattice.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { optionalString } from '../web/member.ts';
 import { problem } from '../web/problem.ts';
 import { accountUrl } from './account-url.ts';
@@ -52,7 +52,7 @@ export function issuerNames(
 }
 
 /** What the challenge has beyond the members that all have: `issuer-domain-names` up to -01. */
-export function recordMembers(policy: Policy, { account }: AuthorizationMade): JsonObject {
+export function recordMembers(policy: Policy, { account }: AuthorizationSpec): JsonObject {
   const names = issuerDomainNames(policy);
   return {
     issuerDomainNames: names,
@@ -70,7 +70,7 @@ export function chosenDomain(
   authorization: Draft,
   payload: JsonObject,
 ): string | undefined {
-  const { identifier } = authorizationMade(authorization);
+  const { identifier } = authorizationSpec(authorization);
   const text = optionalString(payload, 'ancestorDomain');
   const domain = ancestorOf(policy, payload, identifier);
   if (text !== undefined && domain === undefined) {
@@ -97,7 +97,7 @@ export function requireSameDomain(authorization: Draft, domain: string | undefin
 }
 
 export function wantedRecord(policy: Policy, authorization: Draft, account: Draft): WantedRecord {
-  const { identifier, wildcard, subdomains } = authorizationMade(authorization);
+  const { identifier, wildcard, subdomains } = authorizationSpec(authorization);
   const above = aboveOf(authorization);
   return {
     domain: above ?? identifier.value,
@@ -119,7 +119,7 @@ export function judged(
   result: ValidationResult,
 ): ValidationResult {
   if (!result.ok) return result;
-  const account = tx.get('account', authorizationMade(authorization).account);
+  const account = tx.get('account', authorizationSpec(authorization).account);
   if (account === undefined || accountStatus(tx, account) !== 'valid') {
     return { ok: false, problem: 'unauthorized', detail: 'the account is no longer valid' };
   }
@@ -133,13 +133,13 @@ export function judged(
 
 /** §4.1: no certificate is issued by a record that has ended, nor by an order that renews itself. */
 export function requireLasting(order: Draft, authorizations: readonly (Draft | undefined)[]): void {
-  const endMs = orderMade(order).autoRenewal?.endMs;
+  const endMs = orderSpec(order).autoRenewal?.endMs;
   const short = authorizations.find((authorization) => {
     const untilMs = authorization && registerMember(authorization, 'validated', 'untilMs');
     return endMs !== undefined && typeof untilMs === 'number' && untilMs < endMs;
   });
   if (short === undefined) return;
-  const { value } = authorizationMade(short).identifier;
+  const { value } = authorizationSpec(short).identifier;
   const detail = `the TXT record for "${value}" expires before this order's auto-renewal ends`;
   throw problem('unauthorized', detail);
 }

@@ -6,10 +6,10 @@ import { type Identifier, identifierKey } from '../contract/identifier.ts';
 import { type CertificateTerms, MAIL_PURPOSE } from '../contract/issuance.ts';
 import { type CaPolicy, issuingCa, type Policy } from '../contract/policy.ts';
 import type { Profile } from '../contract/profile.ts';
+import { compareText } from '../crdt/canonical.ts';
 import type { JsonObject } from '../lib/json.ts';
 import { registerMember } from '../object/records.ts';
-import { compareText } from '../record/canonical.ts';
-import type { Draft } from '../step/transaction.ts';
+import type { Draft } from '../runtime/transaction.ts';
 import { optionalString } from '../web/member.ts';
 import { type Problem, problem } from '../web/problem.ts';
 

@@ -8,8 +8,8 @@ import { POLICY, Rig } from '../testing/rig.ts';
 
 /** The renewal id of a certificate by its URL, as RFC 9773 §4.1 makes it. */
 function renewalId(url: string): string {
-  const octets = fromHex(serialIn(url))!;
-  const der = octets[0]! >= 0x80 ? Uint8Array.of(0, ...octets) : octets;
+  const bytes = fromHex(serialIn(url))!;
+  const der = bytes[0]! >= 0x80 ? Uint8Array.of(0, ...bytes) : bytes;
   return `${POLICY.cas[0].keyId}.${toBase64Url(der)}`;
 }
 

@@ -7,16 +7,16 @@ import { caById, type Policy } from '../contract/policy.ts';
 import { fromBase64Url, toHex } from '../lib/bytes.ts';
 import { DAY_MS, formatTime } from '../lib/time.ts';
 import {
-  certificateMade,
+  certificateSpec,
   issuedCertificate,
   orderStatus,
   registerMember,
-  rung,
+  storedStatus,
 } from '../object/records.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import { recallOf } from '../revocation/recall.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { problem, STALE } from '../web/problem.ts';
-import { recallOf } from './recall.ts';
 import type { Call } from './request.ts';
 
 const SECOND_MS = 1000;
@@ -51,10 +51,10 @@ export function replacedCertificate(
   id: string,
 ): Draft {
   const certificate = findByRenewalId(tx, policy, id);
-  if (certificate === undefined || certificateMade(certificate).account !== account) {
+  if (certificate === undefined || certificateSpec(certificate).account !== account) {
     throw problem('malformed', '"replaces" does not identify a certificate of this account', STALE);
   }
-  const names = new Set(certificateMade(certificate).identifiers.map(identifierKey));
+  const names = new Set(certificateSpec(certificate).identifiers.map(identifierKey));
   if (!identifiers.some((identifier) => names.has(identifierKey(identifier)))) {
     throw problem(
       'malformed',
@@ -74,7 +74,7 @@ export function replacedCertificate(
 
 /** Who asked less often than this could miss the window of a certificate that lasts for hours. */
 function looksPerLifetime(certificate: Draft): number {
-  const { notBeforeMs, notAfterMs } = certificateMade(certificate);
+  const { notBeforeMs, notAfterMs } = certificateSpec(certificate);
   return Math.ceil((notAfterMs - notBeforeMs) / SECOND_MS / 90);
 }
 
@@ -83,10 +83,10 @@ function suggestedWindow(
   certificate: Draft,
   nowMs: number,
 ): { readonly startMs: number; readonly endMs: number } {
-  if (rung(certificate, 'status') === 'revoked' || recallOf(certificate) !== undefined) {
+  if (storedStatus(certificate, 'status') === 'revoked' || recallOf(certificate) !== undefined) {
     return { startMs: nowMs - DAY_MS, endMs: nowMs - DAY_MS / 2 };
   }
-  const { notBeforeMs, notAfterMs } = certificateMade(certificate);
+  const { notBeforeMs, notAfterMs } = certificateSpec(certificate);
   const lifetimeMs = notAfterMs - notBeforeMs;
   const startMs = notAfterMs - Math.floor(lifetimeMs / 3);
   // Times have whole seconds, and a window without any is none.
@@ -96,13 +96,13 @@ function suggestedWindow(
 /** `base64url(AKI keyIdentifier) "." base64url(serial)` (§4.1), the only form of each id. */
 function findByRenewalId(tx: Transaction, policy: Policy, id: string): Draft | undefined {
   const [keyId = '', number = '', ...rest] = id.split('.');
-  const octets = fromBase64Url(number);
-  if (rest.length > 0 || octets === undefined || octets.length === 0) return undefined;
-  // DER puts a zero octet before a first bit that is set, and nowhere else.
-  const isPadded = octets[0] === 0 && octets.length > 1;
-  if (isPadded !== (octets[0] === 0) || octets[0]! >= 0x80) return undefined;
-  if (isPadded && octets[1]! < 0x80) return undefined;
-  const certificate = issuedCertificate(tx, toHex(isPadded ? octets.subarray(1) : octets));
-  const ca = certificate && caById(policy, certificateMade(certificate).ca);
+  const bytes = fromBase64Url(number);
+  if (rest.length > 0 || bytes === undefined || bytes.length === 0) return undefined;
+  // DER puts a zero byte before a first bit that is set, and nowhere else.
+  const isPadded = bytes[0] === 0 && bytes.length > 1;
+  if (isPadded !== (bytes[0] === 0) || bytes[0]! >= 0x80) return undefined;
+  if (isPadded && bytes[1]! < 0x80) return undefined;
+  const certificate = issuedCertificate(tx, toHex(isPadded ? bytes.subarray(1) : bytes));
+  const ca = certificate && caById(policy, certificateSpec(certificate).ca);
   return ca !== undefined && ca.keyId === keyId ? certificate : undefined;
 }

@@ -9,7 +9,7 @@ import type { KeyFacts } from '../contract/primitives.ts';
 import { assert } from '../lib/assert.ts';
 import type { JsonObject } from '../lib/json.ts';
 import { accountKey, accountStatus } from '../object/records.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 import type { Outcome } from '../web/answer.ts';
 import { isPostAsGet, type OuterJws, parseOuter, parsePayload, verifyJws } from '../web/jws.ts';
 import { Problem, problem, STALE } from '../web/problem.ts';
@@ -21,7 +21,7 @@ export type Signer = 'account' | 'key' | 'either';
 
 export type Wait = Outcome & { readonly kind: 'wait' };
 
-/** What its octets say, in every run: kept while another node is asked about its nonce. */
+/** What its bytes say, in every run: kept while another node is asked about its nonce. */
 export interface ReadRequest {
   readonly jws: OuterJws;
 }

@@ -2,11 +2,11 @@
 // signs, what the payload may be, which handler. Invariant: a handler runs only after its row's
 // conditions hold, and every POST is answered with a fresh nonce, refusals too (RFC 8555 §6.5).
 
-import { type ClientRequest, relay } from '../cluster/relay.ts';
+import { type ClientRequest, relay } from '../cluster/forwarding.ts';
 import { CA_PATHS } from '../contract/ca-paths.ts';
 import type { WebResponse } from '../contract/effect.ts';
 import type { WebRequest } from '../contract/input.ts';
-import type { Transaction } from '../step/transaction.ts';
+import type { Transaction } from '../runtime/transaction.ts';
 import {
   type Answer,
   answer,
@@ -16,7 +16,7 @@ import {
   problemAnswer,
   renderAnswer,
 } from '../web/answer.ts';
-import { circleOf, Problem, problem, problemIn } from '../web/problem.ts';
+import { coverageOf, Problem, problem, problemIn } from '../web/problem.ts';
 import { listOrders, newAccount, updateAccount } from './account.ts';
 import { newAuthorization, updateAuthorization } from './authorization.ts';
 import {
@@ -158,12 +158,12 @@ export function handleRequest(
 
 /** Whether all have been asked that may know better, and the maker of what seems to be missing too. */
 function isKnown(tx: Transaction, error: Problem): boolean {
-  const circle = circleOf(error);
+  const circle = coverageOf(error);
   if (circle === 'nobody') return true;
   const { journey } = tx.memory;
   const isMakerAway = journey?.to === undefined && journey?.isInstead === true;
   const isForMaker = error.status === 404 || error.extras.isForMaker === true;
-  return tx.askMembers('a refusal', circle) && !(isMakerAway && isForMaker);
+  return tx.syncBarrier('a refusal', circle) && !(isMakerAway && isForMaker);
 }
 
 function runRoute(

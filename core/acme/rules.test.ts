@@ -179,7 +179,7 @@ test('orders that change elsewhere count once, however few records are warm', ()
     client.prove(body);
     accepted(client.finalize(body));
   }
-  cluster.mend();
+  cluster.heal();
   cluster.run(4);
   client.rig = cluster.rig('b');
   accepted(client.order(['last.example.com']), 201);

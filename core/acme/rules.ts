@@ -7,11 +7,11 @@ import { domainOf, mailboxOf } from '../contract/mail-address.ts';
 import { objectionTo } from '../contract/name-constraints.ts';
 import type { Policy } from '../contract/policy.ts';
 import type { Rules } from '../contract/rules.ts';
+import type { Last } from '../crdt/lattice.ts';
 import { DAY_MS } from '../lib/time.ts';
 import { ALONE, type RateKey } from '../object/rates.ts';
 import { registerMember } from '../object/records.ts';
-import type { Last } from '../record/lattice.ts';
-import type { Draft } from '../step/transaction.ts';
+import type { Draft } from '../runtime/transaction.ts';
 import { type Problem, problem } from '../web/problem.ts';
 import type { Call } from './request.ts';
 

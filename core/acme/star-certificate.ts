@@ -8,6 +8,7 @@
 import { issueProblemOf } from '../contract/issuance.ts';
 import { LIMITS } from '../contract/limits.ts';
 import { type CaPolicy, caById, type Policy } from '../contract/policy.ts';
+import { first, valueOf } from '../crdt/lattice.ts';
 import type { JsonObject } from '../lib/json.ts';
 import { formatHttpDate } from '../lib/time.ts';
 import { audit } from '../object/audit-trail.ts';
@@ -15,14 +16,13 @@ import { indexAt, termOf } from '../object/auto-renewal.ts';
 import {
   accountStatus,
   caOf,
-  certificateMade,
+  certificateSpec,
   issuedCertificate,
-  orderMade,
+  orderSpec,
   registerMember,
-  rung,
+  storedStatus,
 } from '../object/records.ts';
-import { first, valueOf } from '../record/lattice.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { answer, type Outcome, waitFor } from '../web/answer.ts';
 import { type Problem, problem } from '../web/problem.ts';
 import { cancel, canceledMsOf } from './auto-renewal.ts';
@@ -38,10 +38,10 @@ export function updateOrder(call: Call): Outcome {
   const payload = signed!.payload;
   if (payload === undefined) return getOrder(call);
   const order = ownOrder(tx, signed!.account!.id, ids[0]!);
-  if (orderMade(order).autoRenewal === undefined || payload['status'] !== 'canceled') {
+  if (orderSpec(order).autoRenewal === undefined || payload['status'] !== 'canceled') {
     throw problem('malformed', 'orders are fetched with POST-as-GET: the payload must be empty');
   }
-  if (rung(order, 'status') !== 'valid' || canceledMsOf(order) !== undefined) {
+  if (storedStatus(order, 'status') !== 'valid' || canceledMsOf(order) !== undefined) {
     const detail = 'only a valid order can be canceled';
     throw problem('autoRenewalCancellationInvalid', detail);
   }
@@ -54,7 +54,7 @@ export function updateOrder(call: Call): Outcome {
 export function currentCertificate(call: Call): Outcome {
   const { tx, policy, web, ids } = call;
   const order = tx.get('order', ids[0]!);
-  if (order === undefined || orderMade(order).autoRenewal === undefined) {
+  if (order === undefined || orderSpec(order).autoRenewal === undefined) {
     throw problem('malformed', 'certificate not found', { status: 404 });
   }
   requireOwner(call, order);
@@ -78,7 +78,7 @@ export function currentCertificate(call: Call): Outcome {
   if (certificate === undefined) {
     throw problem('malformed', 'certificate not found', { status: 404 });
   }
-  const { notBeforeMs, notAfterMs } = certificateMade(certificate);
+  const { notBeforeMs, notAfterMs } = certificateSpec(certificate);
   const nextMs = found.kind === 'issued' ? termOf(order, index + 1).notBeforeMs : 0;
   const freshMs = Math.max(0, Math.min(nextMs, notAfterMs) - tx.now.wallMs);
   const cached = { 'Cache-Control': `public, max-age=${Math.floor(freshMs / 1000)}` };
@@ -95,7 +95,7 @@ export function currentCertificate(call: Call): Outcome {
 
 /** §3.4: whoever signs is the account that ordered it, unless everybody may have it. */
 function requireOwner({ signed }: Call, order: Draft): void {
-  const { account, autoRenewal } = orderMade(order);
+  const { account, autoRenewal } = orderSpec(order);
   if (signed === undefined || autoRenewal!.allowsGet || signed.account?.id === account) return;
   throw problem('unauthorized', 'this certificate belongs to another account');
 }
@@ -105,23 +105,23 @@ function requireGoingOn(tx: Transaction, order: Draft): void {
   if (canceledMsOf(order) !== undefined) {
     throw problem('autoRenewalCanceled', 'the order was canceled');
   }
-  if (orderMade(order).autoRenewal!.endMs <= tx.now.wallMs) {
+  if (orderSpec(order).autoRenewal!.endMs <= tx.now.wallMs) {
     throw problem('autoRenewalExpired', 'the order has passed its auto-renewal end date');
   }
 }
 
 /** §3.4: without a signature only where the order says so; RFC 8555 §6.3 has the answer. */
 function requireOpenness({ signed }: Call, order: Draft): void {
-  if (signed !== undefined || orderMade(order).autoRenewal!.allowsGet) return;
+  if (signed !== undefined || orderSpec(order).autoRenewal!.allowsGet) return;
   const detail = 'this order does not allow GET; fetch the certificate with POST-as-GET';
   throw problem('malformed', detail, { status: 405, headers: { Allow: 'POST, OPTIONS' } });
 }
 
 function requireCertificate(tx: Transaction, order: Draft): void {
-  if (rung(order, 'status') !== 'valid') {
+  if (storedStatus(order, 'status') !== 'valid') {
     throw problem('orderNotReady', 'the order has no certificate yet');
   }
-  const account = tx.get('account', orderMade(order).account);
+  const account = tx.get('account', orderSpec(order).account);
   if (account !== undefined && accountStatus(tx, account) !== 'valid') {
     throw problem('autoRenewalCanceled', 'the account that created this order is no longer valid');
   }
@@ -151,7 +151,7 @@ function renew(
   index: number,
   { id, before }: { readonly id: string; readonly before: string | undefined },
 ): Problem | undefined {
-  const made = orderMade(order);
+  const made = orderSpec(order);
   const { account, identifiers, authorizations, profile, terms } = made;
   const ca = issuerInPlaceOf(policy, caOf(made));
   if (ca === undefined) {
@@ -160,7 +160,7 @@ function renew(
   }
   const { notBeforeMs, notAfterMs } = termOf(order, index);
   const endMs = Math.min(notAfterMs, ca.validUntilMs);
-  const at = tx.stamp();
+  const at = tx.timestamp();
   const csr = { ...(valueOf(order.fields['csr']) as JsonObject), atMs: tx.now.wallMs };
   const one = {
     account,

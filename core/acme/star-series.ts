@@ -4,15 +4,15 @@
 // Invariant: what was replaced never comes back. Never here: having any made (star-certificate.ts).
 
 import {
-  certificateMade,
+  certificateSpec,
   issuedCertificate,
-  orderMade,
+  orderSpec,
   registerMember,
-  rung,
+  storedStatus,
 } from '../object/records.ts';
 import { REVOCATION_REASONS } from '../object/revocation-reason.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
-import { standingRecall } from './recall.ts';
+import { standingRecall } from '../revocation/recall.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 
 /** After a certificate could not be made; each time twice as long. */
 const RETRY_MS = 60_000;
@@ -42,7 +42,7 @@ export function find(tx: Transaction, order: Draft, index: number): Found {
     const id = prefix + attempt;
     const one = attempt < 0 ? order : tx.get('order', id);
     if (one === undefined) {
-      const fromMs = failed ? orderMade(failed).createdMs + RETRY_MS * 2 ** (failures - 1) : 0;
+      const fromMs = failed ? orderSpec(failed).createdMs + RETRY_MS * 2 ** (failures - 1) : 0;
       return { kind: 'open', id, fromMs, failed, past };
     }
     const serial = registerMember(one, 'certificate', 'serial');
@@ -51,7 +51,7 @@ export function find(tx: Transaction, order: Draft, index: number): Found {
       past = String(serial);
       failed = undefined;
       failures = 0;
-    } else if (rung(one, 'status') === 'processing') return { kind: 'under way', id, past };
+    } else if (storedStatus(one, 'status') === 'processing') return { kind: 'under way', id, past };
     else {
       failed = one;
       failures++;
@@ -76,7 +76,7 @@ function readAhead(tx: Transaction, prefix: string, count: number): void {
 function isPast(tx: Transaction, serial: string, prefix: string): boolean {
   const certificate = issuedCertificate(tx, serial);
   if (certificate === undefined) return false;
-  if (rung(certificate, 'status') === 'revoked') return true;
+  if (storedStatus(certificate, 'status') === 'revoked') return true;
   if (String(registerMember(certificate, 'replaced', 'order')).startsWith(prefix)) return true;
   const recall = standingRecall(tx, certificate);
   // Another would have the same lost key.
@@ -93,8 +93,9 @@ export function lastGood(
   const serials = [found.past, lastOf(tx, order, index - 1)];
   return serials.find((serial) => {
     const certificate = serial === undefined ? undefined : issuedCertificate(tx, serial);
-    if (certificate === undefined || rung(certificate, 'status') === 'revoked') return false;
-    return certificateMade(certificate).notAfterMs > tx.now.wallMs;
+    if (certificate === undefined || storedStatus(certificate, 'status') === 'revoked')
+      return false;
+    return certificateSpec(certificate).notAfterMs > tx.now.wallMs;
   });
 }
 

@@ -3,8 +3,8 @@ import * as assert from 'uvu/assert';
 import type { IssueRequest } from '../contract/issuance.ts';
 import type { Policy } from '../contract/policy.ts';
 import { MTC_PROFILE, type Profile } from '../contract/profile.ts';
+import { valueOf } from '../crdt/lattice.ts';
 import { DAY_MS, formatTime } from '../lib/time.ts';
-import { valueOf } from '../record/lattice.ts';
 import { Client, derOf, type JsonBody, path, type Reply } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { accepted, refused } from '../testing/expect.ts';
@@ -394,7 +394,7 @@ test('nodes that cannot hear each other make the same certificates, and have one
   };
   const before = texts();
   assert.equal(issuedBy(cluster.rig('a')).at(-1), issuedBy(cluster.rig('b')).at(-1));
-  cluster.mend();
+  cluster.heal();
   cluster.run(5);
   assert.equal(texts(), before);
   assert.is(new Set(before).size, 1);

@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { LIMITS } from '../contract/limits.ts';
-import type { Selection } from '../record/columns.ts';
+import type { Selection } from '../crdt/columns.ts';
 import { Client, type JsonBody, path } from '../testing/client.ts';
 import { accepted, refused } from '../testing/expect.ts';
 import { POLICY, Rig } from '../testing/rig.ts';

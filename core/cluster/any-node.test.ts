@@ -84,7 +84,7 @@ for (const [name, pool] of Object.entries(POOLS)) {
 test('with tiny caches and tiny pages too', () => {
   const roll = dice(7);
   const limits = { cacheRecords: 16 };
-  const cluster = new Cluster(NAMES, { limits }, { records: 2, octets: 2_000 });
+  const cluster = new Cluster(NAMES, { limits }, { records: 2, bytes: 2_000 });
   cluster.run(2);
   const client = new Traveller(cluster, roll, (pool) => pool.splice(roll(pool.length), 1)[0]!);
   client.register();

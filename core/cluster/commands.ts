@@ -2,19 +2,19 @@
 // for ever. Invariant: looking changes nothing; every refusal names a way on.
 // Never here: who may ask, how it is printed.
 
-import { type NodeDescriptor, readDescriptor } from '../contract/descriptor.ts';
 import type { WebResponse } from '../contract/effect.ts';
 import type { ClusterCommand } from '../contract/input.ts';
-import { refusalOf, register } from '../gossip/introduction.ts';
+import { digestFrom } from '../crdt/digest.ts';
+import { compareDay, type ReplicaState, vectorOf } from '../crdt/replica.ts';
+import type { VersionVector } from '../crdt/version-vector.ts';
+import { type NodeDescriptor, readDescriptor } from '../gossip/descriptor.ts';
+import type { Gossip } from '../gossip/gossip.ts';
+import { refusalOf, register } from '../gossip/handshake.ts';
 import type { Membership } from '../gossip/membership.ts';
 import type { JsonObject } from '../lib/json.ts';
 import { audit } from '../object/audit-trail.ts';
-import { digestFrom } from '../replica/digest.ts';
-import { compareDay, type ReplicaState, vectorOf } from '../replica/replica.ts';
-import type { VersionVector } from '../replica/version-vector.ts';
-import { done, refusal } from '../step/command-answer.ts';
-import type { Transaction } from '../step/transaction.ts';
-import type { Cluster } from './cluster.ts';
+import { done, refusal } from '../runtime/result.ts';
+import type { Transaction } from '../runtime/transaction.ts';
 import { announceRotation, mayRotate } from './rotation.ts';
 
 /** The error for any cluster command in single-node mode. */
@@ -27,7 +27,7 @@ export const SINGLE_NODE: WebResponse = refusal(
 /** Carries out a command. `unready`: why this node does not serve, if it does not. */
 export function administer(
   tx: Transaction,
-  cluster: Cluster | undefined,
+  cluster: Gossip | undefined,
   unready: string | undefined,
   command: ClusterCommand,
   by?: string,
@@ -54,7 +54,7 @@ export function administer(
   }
 }
 
-function clusterStatus(tx: Transaction, cluster: Cluster, unready: string | undefined): JsonObject {
+function clusterStatus(tx: Transaction, cluster: Gossip, unready: string | undefined): JsonObject {
   const { membership, errands, leases } = cluster;
   const state = tx.replica;
   const day = compareDay(state);
@@ -71,7 +71,7 @@ function clusterStatus(tx: Transaction, cluster: Cluster, unready: string | unde
       .sort((a, b) => (a.node < b.node ? -1 : 1))
       .map((descriptor) => memberStatus(tx, cluster, state, descriptor)),
     /** Configured URLs at which no node has been met since the start, and that no member has. */
-    strangers: membership.strangers.filter((url) => !isOfMember(membership, url)),
+    strangers: membership.unidentified.filter((url) => !isOfMember(membership, url)),
     removed: [...membership.removed].sort(),
     leases: leases.size,
     redemptions: errands,
@@ -85,7 +85,7 @@ function isOfMember(membership: Membership, url: string): boolean {
 
 function memberStatus(
   tx: Transaction,
-  cluster: Cluster,
+  cluster: Gossip,
   state: ReplicaState,
   { node }: NodeDescriptor,
 ): JsonObject {
@@ -111,7 +111,7 @@ function memberStatus(
 }
 
 /** Events of which this node knows, from a member, and that it has not merged; by node id. */
-export function lags({ membership, rounds }: Cluster, state: ReplicaState): Map<string, number> {
+export function lags({ membership, rounds }: Gossip, state: ReplicaState): Map<string, number> {
   const ours = vectorOf(state);
   const nodes = [...membership.members.keys()];
   return new Map(nodes.map((node) => [node, lag(rounds.seenBy(node) ?? ours, ours)]));
@@ -126,7 +126,7 @@ function lag(all: VersionVector, seen: VersionVector): number {
 
 function registerNode(
   tx: Transaction,
-  { membership }: Cluster,
+  { membership }: Gossip,
   json: unknown,
   by: string | undefined,
 ): WebResponse {
@@ -153,7 +153,7 @@ function registerNode(
 
 function removeNode(
   tx: Transaction,
-  { membership }: Cluster,
+  { membership }: Gossip,
   node: string,
   by: string | undefined,
 ): WebResponse {

@@ -1,13 +1,13 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Effect } from '../contract/effect.ts';
-import { registerMember, rung } from '../object/records.ts';
+import { OWNERSHIP_TTL_MS, ownerOf } from '../lease/leases.ts';
+import { registerMember, storedStatus } from '../object/records.ts';
 import { ATTEMPT } from '../testing/attempt.ts';
 import { Client, type JsonBody, path, type Reply, read } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { refused } from '../testing/expect.ts';
 import { encodeCsr, plainIssue, Rig } from '../testing/rig.ts';
-import { OWNERSHIP_TTL_MS, ownerOf } from './leases.ts';
 
 /** Rounds of a second until a lease has lapsed everywhere and two candidates had their turn. */
 const UNTIL_TAKEN = (OWNERSHIP_TTL_MS * 1.05) / 1000 + 6;
@@ -162,7 +162,10 @@ test('the probe of a node that died is taken over by one node, not before the le
   cluster.rig(taker!).submit({ kind: 'validated', authorization, attempt, result: { ok: true } });
   cluster.run(1);
   for (const node of ['b', 'c']) {
-    assert.is(rung(cluster.rig(node).record('authorization', authorization), 'status'), 'valid');
+    assert.is(
+      storedStatus(cluster.rig(node).record('authorization', authorization), 'status'),
+      'valid',
+    );
     assert.is(cluster.rig(node).node.gauges.leases, 0);
   }
 });
@@ -182,7 +185,10 @@ test('a challenge that is tried again and again stays with its node, however sho
   assert.equal(takers(made), []);
   rig.submit({ kind: 'validated', authorization, attempt: ATTEMPT, result: { ok: true } });
   cluster.run(1);
-  assert.is(rung(cluster.rig('b').record('authorization', authorization), 'status'), 'valid');
+  assert.is(
+    storedStatus(cluster.rig('b').record('authorization', authorization), 'status'),
+    'valid',
+  );
 });
 
 test('the issuance of a node that died is taken over, and whoever waits gets the certificate', () => {
@@ -195,7 +201,7 @@ test('the issuance of a node that died is taken over, and whoever waits gets the
   cluster.run(8);
   assert.is(replyOf(cluster.rig('b'), onB).body['status'], 'valid');
   assert.is(takers(made).length, 1);
-  assert.is(rung(cluster.rig('c').record('order', id), 'status'), 'valid');
+  assert.is(storedStatus(cluster.rig('c').record('order', id), 'status'), 'valid');
 });
 
 test('a result that comes after the work was taken over changes nothing', () => {
@@ -203,19 +209,25 @@ test('a result that comes after the work was taken over changes nothing', () => 
   const { cluster, authorization } = made;
   cluster.split(['a'], ['b', 'c']);
   cluster.run(UNTIL_TAKEN);
-  cluster.mend();
+  cluster.heal();
   cluster.run(25);
   const owner = ownerOf(cluster.rig('a').record('authorization', authorization))!;
   const loser = owner.node === 'a' ? 'b' : 'a';
   const late = { kind: 'validated', authorization, attempt: ATTEMPT } as const;
   const result = { ok: false, problem: 'connection', detail: 'too late' } as const;
   cluster.rig(loser).submit({ ...late, result });
-  assert.is(rung(cluster.rig(loser).record('authorization', authorization), 'status'), 'pending');
+  assert.is(
+    storedStatus(cluster.rig(loser).record('authorization', authorization), 'status'),
+    'pending',
+  );
   assert.is(marks(made, 'a result came after its lease')[loser], 1);
   cluster.rig(owner.node).submit({ ...late, result: { ok: true } });
   cluster.run(1);
   for (const node of NAMES) {
-    assert.is(rung(cluster.rig(node).record('authorization', authorization), 'status'), 'valid');
+    assert.is(
+      storedStatus(cluster.rig(node).record('authorization', authorization), 'status'),
+      'valid',
+    );
   }
 });
 
@@ -227,11 +239,11 @@ test('a result that comes after its own time is dropped, and the work begins ane
   cluster.run(OWNERSHIP_TTL_MS / 1000);
   const late = { kind: 'validated', authorization, attempt: ATTEMPT } as const;
   rig.submit({ ...late, result: { ok: true } });
-  assert.is(rung(rig.record('authorization', authorization), 'status'), 'pending');
+  assert.is(storedStatus(rig.record('authorization', authorization), 'status'), 'pending');
   cluster.run(UNTIL_TAKEN - OWNERSHIP_TTL_MS / 1000);
   assert.is(counts(made, 'validate')['a'], 2);
   rig.submit({ ...late, result: { ok: true } });
-  assert.is(rung(rig.record('authorization', authorization), 'status'), 'valid');
+  assert.is(storedStatus(rig.record('authorization', authorization), 'status'), 'valid');
 });
 
 test('two sides of a partition take over one order, and it has one certificate', () => {
@@ -242,7 +254,7 @@ test('two sides of a partition take over one order, and it has one certificate',
   for (const node of ['b', 'c']) cluster.rig(node).issuer = plainIssue;
   cluster.run(UNTIL_TAKEN);
   assert.equal(takers(made), ['b', 'c']);
-  cluster.mend();
+  cluster.heal();
   cluster.run(25);
   const [one, other] = ['b', 'c'].map((node) => cluster.rig(node).record('order', id));
   assert.equal(one!.fields, other!.fields);
@@ -264,7 +276,7 @@ test('two CSRs on two sides: the order ends with one CSR and the certificate mad
   finalize(made, 'a', 'key-one');
   cluster.rig('b').advance(5);
   finalize(made, 'b', 'key-two');
-  cluster.mend();
+  cluster.heal();
   cluster.run(25);
   // Each CA answers now: to what was asked before the two knew of each other.
   for (const node of ['b', 'a']) {
@@ -330,7 +342,7 @@ test('work that a node began while it was alone has no lease, and is taken over 
     [null],
   );
   const [authorization] = cluster.rig('b').select({ kind: 'authorization', limit: 1 });
-  assert.is(rung(authorization!, 'status'), 'valid');
+  assert.is(storedStatus(authorization!, 'status'), 'valid');
 });
 
 test.run();

@@ -4,10 +4,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { rowOf } from '../../io/store/row.ts';
+import { replicaFrom } from '../crdt/metadata.ts';
+import type { Record } from '../crdt/record.ts';
 import { fromBase64Url } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
-import type { Record } from '../record/record.ts';
-import { replicaFrom } from '../replica/facts.ts';
 import { Client, path } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { EMPTY_PAGE } from '../testing/empty-page.ts';
@@ -109,7 +109,7 @@ function lieOf(records: readonly Record[], seed: number): Json {
 }
 
 function tell(rig: Rig, records: readonly Json[]): void {
-  rig.submit({ kind: 'told', from: 'b', page: { ...EMPTY_PAGE, records } });
+  rig.submit({ kind: 'sync-response', from: 'b', page: { ...EMPTY_PAGE, records } });
 }
 
 /** Everything that a node does with what it holds. */
@@ -128,7 +128,7 @@ function live({ cluster, client, targets }: World): void {
   client.post(`${path(client.kid)}/orders`, undefined);
   client.post('/acme/new-account', {}, { header: { jwk: client.jwk } });
   client.certificate(['one.example.com']);
-  rig.submit({ kind: 'administer', request: -1, command: { kind: 'status' } });
+  rig.submit({ kind: 'command', request: -1, command: { kind: 'status' } });
   for (let hours = 0; hours < 3; hours++) rig.advance(HOUR_MS);
 }
 

@@ -205,7 +205,7 @@ test('what was written lately is served without a read of the database', () => {
   const before = a.effects.length;
   assert.is(client.post('/acme/new-order', ORDER, { nonce }).status, 201);
   const done = a.effects.slice(before);
-  assert.ok(done.some(({ kind }) => kind === 'tell'));
+  assert.ok(done.some(({ kind }) => kind === 'reply'));
   assert.not.ok(done.some(({ kind }) => kind === 'load'));
 });
 
@@ -220,7 +220,7 @@ test('who has fetched something with a nonce is not handed it again', () => {
   client.post('/acme/new-order', ORDER, { nonce: second });
   a.outbox.splice(0);
   a.advance(300);
-  const calls = a.outbox.filter((message) => message.kind === 'ask');
+  const calls = a.outbox.filter((message) => message.kind === 'send-sync');
   assert.equal(
     calls.map(({ peer }) => peer),
     ['c'],
@@ -228,7 +228,7 @@ test('who has fetched something with a nonce is not handed it again', () => {
 });
 
 test('a request waits for what the issuer had written when one page is not enough', () => {
-  const cluster = started(['a', 'b'], {}, { records: 3, octets: 4_000 });
+  const cluster = started(['a', 'b'], {}, { records: 3, bytes: 4_000 });
   const client = Client.registered(cluster.rig('a'));
   for (let i = 0; i < 5; i++) client.certificate([`page${i}.example.com`]);
   const order = client.order(['last.example.com']).body;
@@ -246,7 +246,7 @@ test('the nonce of an answer names the write that the answer acknowledges', () =
   const nonce = client.order(['named.example.com']).header('replay-nonce')!;
   const position = fromBase64Url(nonce)!
     .subarray(18, 24)
-    .reduce((sum, octet) => sum * 256 + octet, 0);
+    .reduce((sum, byte) => sum * 256 + byte, 0);
   assert.is(position, cluster.rig('a').node.gauges.position);
 });
 

@@ -6,17 +6,17 @@
 
 import type { Input } from '../contract/input.ts';
 import { LIMITS } from '../contract/limits.ts';
-import { takePage } from '../gossip/exchange.ts';
+import { encodeRequest } from '../crdt/delta.ts';
+import { syncRequest } from '../crdt/receive.ts';
+import type { Dot, RecordKey } from '../crdt/record.ts';
+import { vectorOf } from '../crdt/replica.ts';
+import { covers, isOrigin, isSeq } from '../crdt/version-vector.ts';
+import type { Gossip, PeerResult } from '../gossip/gossip.ts';
+import { takePage } from '../gossip/session.ts';
 import { isJsonObject, type Json } from '../lib/json.ts';
-import type { Dot, RecordKey } from '../record/record.ts';
-import { askToJson } from '../replica/page.ts';
-import { askOf } from '../replica/receive.ts';
-import { vectorOf } from '../replica/replica.ts';
-import { covers, isOrigin, isSeq } from '../replica/version-vector.ts';
-import type { Transaction } from '../step/transaction.ts';
+import type { Transaction } from '../runtime/transaction.ts';
 import { problem } from '../web/problem.ts';
-import type { Cluster, PeerResult } from './cluster.ts';
-import { newsKey } from './relay.ts';
+import { newsKey } from './forwarding.ts';
 
 interface Wait {
   readonly kind: 'wait';
@@ -27,7 +27,7 @@ interface Wait {
 /** Has a request's nonce spent by its issuer. Returns what to wait for; throws badNonce. */
 export function redeem(
   tx: Transaction,
-  cluster: Cluster,
+  cluster: Gossip,
   nonce: string,
   issuer: string,
 ): Wait | undefined {
@@ -49,7 +49,7 @@ export function redeem(
   return undefined;
 }
 
-function ask(tx: Transaction, cluster: Cluster, nonce: string, issuer: string): Wait {
+function ask(tx: Transaction, cluster: Gossip, nonce: string, issuer: string): Wait {
   const { membership, vocabularies } = cluster;
   const { request = 0 } = tx.memory;
   const peer = membership.withIssuer(issuer);
@@ -57,7 +57,7 @@ function ask(tx: Transaction, cluster: Cluster, nonce: string, issuer: string): 
   cluster.errands++;
   // As in a round, but for the fetch from this peer that may be under way.
   const speech = vocabularies.of(peer).speech(tx.primitives.sha256);
-  const ask = askToJson(askOf(tx.replica, ''), speech);
+  const ask = encodeRequest(syncRequest(tx.replica, ''), speech);
   tx.emit({ kind: 'redeem', request, peer, url: membership.urlOf(peer), nonce, ask });
   tx.memory.redemption = 'asked';
   return { kind: 'wait', key: newsKey(request), ms: LIMITS.relayMs };
@@ -83,7 +83,7 @@ function verdictOf(tx: Transaction): {
 /** Merges what the issuer has sent along, and lets the request run on. */
 export function takeRedemption(
   tx: Transaction,
-  cluster: Cluster,
+  cluster: Gossip,
   { request, from, answer }: Extract<Input, { kind: 'redeemed' }>,
 ): PeerResult | undefined {
   tx.notify(newsKey(request));

@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { NodeDescriptor } from '../contract/descriptor.ts';
 import type { Command } from '../contract/input.ts';
+import type { NodeDescriptor } from '../gossip/descriptor.ts';
 import { Client, type JsonBody, read } from '../testing/client.ts';
 import { Cluster, descriptorOf } from '../testing/cluster.ts';
 import { Rig } from '../testing/rig.ts';
@@ -117,7 +117,7 @@ test('members are told of the new key, once, and so is who was away', () => {
   cluster.run(3);
   assert.is(keyAt(b, 'a'), renewed('a', 1).kem);
   assert.is(keyAt(c, 'a'), descriptorOf('a').kem);
-  cluster.mend();
+  cluster.heal();
   cluster.run(30);
   assert.is(keyAt(c, 'a'), renewed('a', 1).kem);
   assert.is(lines(a, /node KEM key rotated/), 1);
@@ -134,7 +134,7 @@ test('nobody takes a rotated node for a copy of another, and an old word of it i
   rotate(a, renewed('a', 1));
   cluster.run(3);
   const written = b.record('node', 'a').dot;
-  b.submit({ kind: 'introduced', url: null, descriptor: descriptorOf('a') });
+  b.submit({ kind: 'handshake', url: null, descriptor: descriptorOf('a') });
   cluster.run(3);
   assert.equal(b.record('node', 'a').dot, written);
   assert.is(keyAt(b, 'a'), renewed('a', 1).kem);
@@ -148,8 +148,8 @@ test('an old key that another has written into its record is replaced by the pre
   rotate(a, renewed('a', 1));
   // Its clock is ahead, and what it heard by an introduction is older.
   b.advance(10_000);
-  b.submit({ kind: 'introduced', url: null, descriptor: { ...descriptorOf('a'), madeMs: 500 } });
-  cluster.mend();
+  b.submit({ kind: 'handshake', url: null, descriptor: { ...descriptorOf('a'), madeMs: 500 } });
+  cluster.heal();
   cluster.run(30);
   for (const rig of [a, b]) {
     assert.match(JSON.stringify(rig.record('node', 'a').fields), renewed('a', 1).kem);

@@ -4,24 +4,24 @@
 // understood. Invariant: no key is given up while a member that is there may know no later one. A
 // member that was away longer is not understood at first: then the two introduce themselves anew
 // (`doubt` in core/gossip/membership.ts), or the node that has started is told who calls
-// (`callPeer` in core/gossip/exchange.ts), which takes no key.
+// (`callPeer` in core/gossip/session.ts), which takes no key.
 
-import type { NodeDescriptor } from '../contract/descriptor.ts';
 import type { WebResponse } from '../contract/effect.ts';
-import { announce, announcementOf } from '../gossip/introduction.ts';
-import { covers } from '../replica/version-vector.ts';
-import { done, refusal } from '../step/command-answer.ts';
-import type { Transaction } from '../step/transaction.ts';
-import type { Cluster } from './cluster.ts';
+import { covers } from '../crdt/version-vector.ts';
+import type { NodeDescriptor } from '../gossip/descriptor.ts';
+import type { Gossip } from '../gossip/gossip.ts';
+import { announce, announcementOf } from '../gossip/handshake.ts';
+import { done, refusal } from '../runtime/result.ts';
+import type { Transaction } from '../runtime/transaction.ts';
 
 /** Members that a refusal names. */
-const MOST_NAMED = 5;
+const MAX_NAMED = 5;
 
 /**
  * Whether this node may replace its key now. It need not serve. One whose database is older than its
  * last rotation understands nobody before it has rotated, and so need not wait for anybody.
  */
-export function mayRotate(tx: Transaction, cluster: Cluster, isOutdated: boolean): WebResponse {
+export function mayRotate(tx: Transaction, cluster: Gossip, isOutdated: boolean): WebResponse {
   const { membership } = cluster;
   if (membership.isRemoved) {
     const fix = 'to rejoin, start it with an empty database, which also gives it new keys';
@@ -42,7 +42,7 @@ export function mayRotate(tx: Transaction, cluster: Cluster, isOutdated: boolean
 /** This node has a new key: it goes by it, and writes it into its record. */
 export function announceRotation(
   tx: Transaction,
-  { membership }: Cluster,
+  { membership }: Gossip,
   descriptor: NodeDescriptor,
   by: string | undefined,
 ): WebResponse {
@@ -53,21 +53,21 @@ export function announceRotation(
 }
 
 /** Members that are there and may not know how this node introduces itself now. */
-function uninformed(tx: Transaction, { membership, rounds }: Cluster): readonly string[] {
+function uninformed(tx: Transaction, { membership, rounds }: Gossip): readonly string[] {
   const dot = announcementOf(tx, membership);
   const live = rounds.live(tx.now.monoMs);
   const members = [...membership.peers].sort();
   return members.filter((node) => {
     // One failed call does not say that it is gone; and who calls nobody only knows who has called.
-    const isCalled = !membership.isSilent && rounds.isReachable(node);
+    const isCalled = !membership.isPassive && rounds.isReachable(node);
     const isThere = isCalled || live.includes(node);
     const seen = rounds.seenBy(node);
     return isThere && !(dot !== undefined && seen !== undefined && covers(seen, dot));
   });
 }
 
-function named(nodes: readonly string[], { membership }: Cluster): string {
-  const first = nodes.slice(0, MOST_NAMED).map((node) => `${node} at ${membership.urlOf(node)}`);
+function named(nodes: readonly string[], { membership }: Gossip): string {
+  const first = nodes.slice(0, MAX_NAMED).map((node) => `${node} at ${membership.urlOf(node)}`);
   const more = nodes.length - first.length;
   return [...first, ...(more > 0 ? [`${more} more`] : [])].join(', ');
 }

@@ -1,6 +1,6 @@
 // Names of devices (draft-ietf-acme-device-attest-09 §3, §4): the serial number that a maker gave one,
 // and that of the chip that has its keys.
-// Invariant: a value stands as it was ordered, octet for octet; nothing is normalized, since makers
+// Invariant: a value stands as it was ordered, byte for byte; nothing is normalized, since makers
 // tell two devices apart by any character. Never here: how a device shows that it has such a name
 // (io/validate/device-attest-01.ts).
 

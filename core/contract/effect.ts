@@ -3,12 +3,12 @@
 // persist before it is durable, but for what only asks (`goesAhead`). A load reads at its place in
 // the log: after every persist before it, before every one behind it.
 
+import type { Selection } from '../crdt/columns.ts';
+import type { Metadata } from '../crdt/metadata.ts';
+import type { Origin, Record, RecordKey } from '../crdt/record.ts';
+import type { NodeDescriptor } from '../gossip/descriptor.ts';
 import type { Json } from '../lib/json.ts';
-import type { Selection } from '../record/columns.ts';
-import type { Origin, Record, RecordKey } from '../record/record.ts';
-import type { Facts } from '../replica/facts.ts';
 import type { AuditPassage, AuditTold } from './audit-command.ts';
-import type { NodeDescriptor } from './descriptor.ts';
 import type { AuditChain, EventKind, LogLevel } from './event.ts';
 import type { IssueRequest } from './issuance.ts';
 import type { LogOrder } from './log.ts';
@@ -51,14 +51,14 @@ export type Effect =
       readonly records: readonly Record[];
       readonly forget: readonly RecordKey[];
       /** Small facts to become durable with them: what the replica is, beside its records. */
-      readonly facts: Facts;
+      readonly metadata: Metadata;
       /** Records that only this node has: see `isLocal`. */
       readonly local?: readonly Record[];
       /**
        * Goes into the small file beside the log's key, once the rest is durable and before whatever
-       * comes next: see core/issuance-log/beside-key.ts.
+       * comes next: see core/issuance-log/vote-file.ts.
        */
-      readonly besideKey?: string | undefined;
+      readonly sidecar?: string | undefined;
     }
   | { readonly kind: 'respond'; readonly request: number; readonly response: WebResponse }
   /** Read these from the database; comes back as `loaded`. */
@@ -98,7 +98,7 @@ export type Effect =
    * `unreachable`.
    */
   | {
-      readonly kind: 'ask';
+      readonly kind: 'send-sync';
       /** Its node id. */
       readonly peer: string;
       readonly url: string;
@@ -109,9 +109,9 @@ export type Effect =
       readonly isBrief: boolean;
     }
   /** Answer a peer's ask, its wish to redeem a nonce, or its question about the log. */
-  | { readonly kind: 'tell'; readonly exchange: number; readonly page: Json }
+  | { readonly kind: 'reply'; readonly exchange: number; readonly page: Json }
   /** Exchange descriptors with whoever answers there; comes back as introduced or unintroduced. */
-  | { readonly kind: 'introduce'; readonly url: string }
+  | { readonly kind: 'send-handshake'; readonly url: string }
   /**
    * Hand a POST of a client on to the node that made its nonce or what it is about; comes back as
    * `relayed` or `unrelayed`.
@@ -192,6 +192,6 @@ export type EffectOf<K extends Effect['kind']> = Extract<Effect, { kind: K }>;
 export function goesAhead(effect: Effect): boolean {
   if (effect.kind === 'relay' || effect.kind === 'redeem') return true;
   if (effect.kind === 'respond') return effect.response.from !== undefined;
-  if (effect.kind !== 'ask' || effect.push !== null) return false;
+  if (effect.kind !== 'send-sync' || effect.push !== null) return false;
   return (effect.ask as { readonly cursor?: Json }).cursor != null;
 }

@@ -2,11 +2,11 @@
 // core. Invariant: the same inputs in the same order at the same `now` give the same effects, so
 // a recording of inputs is a recording of the node.
 
+import type { Record, RecordKey } from '../crdt/record.ts';
+import type { VersionVector } from '../crdt/version-vector.ts';
+import type { NodeDescriptor } from '../gossip/descriptor.ts';
 import type { Json } from '../lib/json.ts';
-import type { Record, RecordKey } from '../record/record.ts';
-import type { VersionVector } from '../replica/version-vector.ts';
 import type { AuditCommand } from './audit-command.ts';
-import type { NodeDescriptor } from './descriptor.ts';
 import type { HandedBack, Relayed } from './effect.ts';
 import type { Identifier } from './identifier.ts';
 import type { IssueAnswer, IssuedCertificate } from './issuance.ts';
@@ -73,7 +73,7 @@ export type ClusterCommand =
   /** This node has replaced its keys, and they are durable: the cluster is to know. */
   | { readonly kind: 'rotated'; readonly descriptor: NodeDescriptor };
 
-/** What an operator can want of the CA, on any node: see core/acme/administer.ts. */
+/** What an operator can want of the CA, on any node: see core/acme/commands.ts. */
 export type CaCommand =
   /**
    * `serial`: hexadecimal; `reason`: RFC 5280 §5.3.1; `recall`: only while it stands so; `cas`: only
@@ -91,16 +91,16 @@ export type CaCommand =
   /** Withdraw an external account key (§7.3.4). */
   | { readonly kind: 'revoke-eab'; readonly kid: string };
 
-/** The shell asks whether this node does what one does for all: see core/cluster/duty.ts. */
+/** The shell asks whether this node does what one does for all: see core/cluster/singleton.ts. */
 export type DutyCommand = { readonly kind: 'take-duty' };
 
-/** This process is about to stop: see core/leave.ts. `to`: the only member that is waited for. */
+/** This process is about to stop: see core/cluster/leave.ts. `to`: the only member that is waited for. */
 export type LeaveCommand = { readonly kind: 'leave'; readonly to?: string };
 
 /** How the issuance log stands: see core/issuance-log/status.ts. */
 export type LogCommand = { readonly kind: 'log-status' };
 
-/** What operators were told of, or what is over: see core/cluster/notices.ts. */
+/** What operators were told of, or what is over: see core/notifications/sent.ts. */
 export interface NoticeCommand {
   readonly kind: 'note-notices';
   readonly ids: readonly string[];
@@ -108,7 +108,7 @@ export interface NoticeCommand {
   readonly atMs: number;
 }
 
-/** What is to become of certificates that are to be renewed now: see core/acme/recall.ts. */
+/** What is to become of certificates that are to be renewed now: see core/revocation/recall.ts. */
 export type RecallCommand =
   | {
       readonly kind: 'recall';
@@ -152,7 +152,7 @@ export interface KeyCommand {
   readonly isShared: boolean;
 }
 
-/** What an operator has signed for a CA, and wants every node to have: see core/acme/ca-files.ts. */
+/** What an operator has signed for a CA, and wants every node to have: see core/ca/files.ts. */
 export type CaFileCommand =
   | { readonly kind: 'ca-files'; readonly ca: string }
   | {
@@ -163,7 +163,7 @@ export type CaFileCommand =
       readonly key?: string;
     };
 
-/** This server has issued a certificate to itself: see core/acme/own-certificate.ts. */
+/** This server has issued a certificate to itself: see core/ca/own-certificate.ts. */
 export interface OwnCertificateCommand {
   readonly kind: 'own-certificate';
   readonly ca: string;
@@ -172,7 +172,7 @@ export interface OwnCertificateCommand {
   readonly certificate: IssuedCertificate;
 }
 
-/** Whether callers on this host need credentials: see core/operator/tokenless.ts. */
+/** Whether callers on this host need credentials: see core/operators/tokenless.ts. */
 export type TokenlessCommand = { readonly kind: 'tokenless' };
 
 export type Command =
@@ -216,15 +216,15 @@ export const CHORES = [
 export const LOG_CHORES = ['log', 'log-walk'] as const;
 /** Chores that only a node in a cluster has. */
 export const CLUSTER_CHORES = ['members', 'announce', 'count', 'settle', 'establish'] as const;
-type ClusterChore = Chore & { readonly chore: (typeof CLUSTER_CHORES)[number] };
+type ClusterChore = JobInput & { readonly job: (typeof CLUSTER_CHORES)[number] };
 
-export function isClusterChore(chore: Chore): chore is ClusterChore {
-  return CLUSTER_CHORES.some((name) => name === chore.chore);
+export function isClusterChore(job: JobInput): job is ClusterChore {
+  return CLUSTER_CHORES.some((name) => name === job.job);
 }
 
-export interface Chore {
-  readonly kind: 'chore';
-  readonly chore: (typeof CHORES)[number];
+export interface JobInput {
+  readonly kind: 'job';
+  readonly job: (typeof CHORES)[number];
   /** The moment it goes by, Unix ms; the same for all pages. */
   readonly nowMs: number;
   /** Where the last page ended. */
@@ -291,7 +291,7 @@ export type Input =
     }
   /** A peer asks for what it lacks; to be answered with a `tell` of the same exchange. */
   | {
-      readonly kind: 'asked';
+      readonly kind: 'sync-request';
       readonly exchange: number;
       /** Node id of the sender, as its signature proves. */
       readonly from: string;
@@ -300,18 +300,18 @@ export type Input =
       readonly push: Json | null;
     }
   /** The answer to our `ask`, or that there is none. */
-  | { readonly kind: 'told'; readonly from: string; readonly page: Json }
+  | { readonly kind: 'sync-response'; readonly from: string; readonly page: Json }
   | { readonly kind: 'unreachable'; readonly peer: string; readonly reason: string }
   /**
    * A node that holds the CA's key has introduced itself: at this URL, which we called, or, null,
    * by calling us.
    */
   | {
-      readonly kind: 'introduced';
+      readonly kind: 'handshake';
       readonly url: string | null;
       readonly descriptor: NodeDescriptor;
     }
-  | { readonly kind: 'unintroduced'; readonly url: string; readonly reason: string }
+  | { readonly kind: 'handshake-failed'; readonly url: string; readonly reason: string }
   /** What another node has answered to a request that was handed on to it, or that it did not. */
   | {
       readonly kind: 'relayed';
@@ -364,16 +364,16 @@ export type Input =
   | { readonly kind: 'log-signed'; readonly order: LogOrder; readonly signed: SignedLog }
   /** An operator wants something; to be answered with `respond`. */
   | {
-      readonly kind: 'administer';
+      readonly kind: 'command';
       readonly request: number;
       readonly command: Command;
       /** Who it is, for the log; absent for whoever is on the host. */
       readonly by?: string;
     }
-  /** A page of work the node gives itself: see core/acme/chores.ts. */
-  | Chore
+  /** A page of work the node gives itself: see core/acme/jobs.ts. */
+  | JobInput
   | GossipCall
   /** The lease on a record has lapsed, and it is for this node to take the work over. */
-  | { readonly kind: 'lapse'; readonly record: RecordKey }
+  | { readonly kind: 'lease-expired'; readonly record: RecordKey }
   /** The moment asked for by the last `wake` effect has come. */
   | { readonly kind: 'tick' };

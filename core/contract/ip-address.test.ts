@@ -36,7 +36,7 @@ test('RFC 4291 §2.2: text that is no address is refused', () => {
   for (const text of texts) assert.is(canonicalIp(text), undefined, text);
 });
 
-test('RFC 6943 §3.1.1: IPv4 octets with leading zeros, which some read as octal, are refused', () => {
+test('RFC 6943 §3.1.1: IPv4 bytes with leading zeros, which some read as octal, are refused', () => {
   for (const text of ['01.2.3.4', '1.2.3.04', '010.0.0.1', '00.0.0.0', '::ffff:01.2.3.4']) {
     assert.is(canonicalIp(text), undefined, text);
   }
@@ -67,13 +67,13 @@ test('RFC 5952 §4: the canonical text is lower case without leading zeros', () 
   }
 });
 
-test('octets and text are two forms of one address', () => {
+test('bytes and text are two forms of one address', () => {
   for (let seed = 1; seed < 400; seed++) {
-    const octets = Uint8Array.from({ length: seed % 2 === 0 ? 4 : 16 }, (_, i) => {
+    const bytes = Uint8Array.from({ length: seed % 2 === 0 ? 4 : 16 }, (_, i) => {
       const value = (seed * 2654435761 + i * 40503 * seed) >>> 0;
       return (seed >> (i % 7)) & 1 ? value & 0xff : 0;
     });
-    assert.equal(ipToBytes(bytesToIp(octets)), octets, bytesToIp(octets));
+    assert.equal(ipToBytes(bytesToIp(bytes)), bytes, bytesToIp(bytes));
   }
 });
 

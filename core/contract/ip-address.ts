@@ -8,7 +8,7 @@ export function canonicalIp(text: string): string | undefined {
   return octets === undefined ? undefined : bytesToIp(octets);
 }
 
-/** 4 or 16 octets, or undefined when the text is no address. Zone ids are refused. */
+/** 4 or 16 bytes, or undefined when the text is no address. Zone ids are refused. */
 export function ipToBytes(text: string): Uint8Array | undefined {
   return text.includes(':') ? parseIpv6(text) : parseIpv4(text);
 }
@@ -21,7 +21,7 @@ export function mappedIpv4(text: string): string | undefined {
   return isMapped ? bytesToIp(bytes.subarray(12)) : undefined;
 }
 
-/** The canonical text of 4 or 16 octets. */
+/** The canonical text of 4 or 16 bytes. */
 export function bytesToIp(octets: Uint8Array): string {
   if (octets.length === 4) return octets.join('.');
   const groups: number[] = [];

@@ -15,8 +15,8 @@ const network = fc.constantFrom(4, 16).chain((size) =>
   ),
 );
 
-const bitsOf = (octets: Uint8Array): string =>
-  [...octets].map((octet) => octet.toString(2).padStart(8, '0')).join('');
+const bitsOf = (bytes: Uint8Array): string =>
+  [...bytes].map((byte) => byte.toString(2).padStart(8, '0')).join('');
 
 test('text that is no network is refused', () => {
   const texts = ['', '/8', '10.0.0.0/', '10.0.0.0/33', '10.0.0.0/08', '10.0.0.0/-1', '::/129'];
@@ -29,9 +29,9 @@ test('a network covers the addresses that share its first bits, and no other fam
   fc.assert(
     fc.property(network, network, fc.nat({ max: 128 }), (left, { prefix: other }, kept) => {
       // Random addresses share hardly a bit, so the first `kept` are taken over.
-      const address = left.prefix.map((octet, index) => {
+      const address = left.prefix.map((byte, index) => {
         const mask = (0xff00 >> Math.min(8, Math.max(0, kept - 8 * index))) & 0xff;
-        return (octet & mask) | ((other[index] ?? 0) & ~mask);
+        return (byte & mask) | ((other[index] ?? 0) & ~mask);
       });
       const isShared =
         bitsOf(address).slice(0, left.bits) === bitsOf(left.prefix).slice(0, left.bits);

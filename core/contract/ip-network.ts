@@ -5,7 +5,7 @@
 import { bytesToIp, ipToBytes } from './ip-address.ts';
 
 export interface IpNetwork {
-  /** 4 or 16 octets; those beyond `bits` are the host's, and mean nothing. */
+  /** 4 or 16 bytes; those beyond `bits` are the host's, and mean nothing. */
   readonly prefix: Uint8Array;
   readonly bits: number;
 }
@@ -21,24 +21,24 @@ export function parseNetwork(text: string): IpNetwork | undefined {
   return /^(?:0|[1-9]\d{0,2})$/.test(digits) && bits <= all ? { prefix, bits } : undefined;
 }
 
-export function covers({ prefix, bits }: IpNetwork, octets: Uint8Array): boolean {
-  if (prefix.length !== octets.length) return false;
-  return prefix.every((octet, index) => {
+export function covers({ prefix, bits }: IpNetwork, bytes: Uint8Array): boolean {
+  if (prefix.length !== bytes.length) return false;
+  return prefix.every((byte, index) => {
     const mask = maskAt(index, bits);
-    return (octet & mask) === (octets[index]! & mask);
+    return (byte & mask) === (bytes[index]! & mask);
   });
 }
 
 /** The same network with all bits of the host zero. */
 export function withoutHost({ prefix, bits }: IpNetwork): IpNetwork {
-  return { prefix: prefix.map((octet, index) => octet & maskAt(index, bits)), bits };
+  return { prefix: prefix.map((byte, index) => byte & maskAt(index, bits)), bits };
 }
 
 export function networkText({ prefix, bits }: IpNetwork): string {
   return `${bytesToIp(prefix)}/${bits}`;
 }
 
-/** Which bits of the octet at `index` belong to the network. */
+/** Which bits of the byte at `index` belong to the network. */
 function maskAt(index: number, bits: number): number {
   const here = Math.min(8, Math.max(0, bits - 8 * index));
   return (0xff00 >> here) & 0xff;

@@ -21,7 +21,7 @@ export interface IssueRequest {
   readonly proof?: LogProof;
 }
 
-/** Where an entry of the log is, and what the log's key has signed: octets in base64. */
+/** Where an entry of the log is, and what the log's key has signed: bytes in base64. */
 export interface LogProof {
   /** Its index in the log. */
   readonly place: number;

@@ -73,7 +73,7 @@ export const LIMITS = {
   coverageMs: 1000,
   /** What the answer about a nonce carries at most. */
   redemptionRecords: 200,
-  redemptionOctets: 262_144,
+  redemptionBytes: 262_144,
   /** How long the members are asked for what seems not to exist; then nobody can say that. */
   catchUpMs: 2_000,
   /** How far apart such waves of asks begin at least: strangers can provoke them. */
@@ -132,7 +132,7 @@ export const LIMITS = {
   /** Valid authorizations of one account for one name that a search looks at. */
   reuseCandidates: 10,
   /** How long one must last to be used again, if orders last as long. */
-  reuseLeastMs: 3_600_000,
+  reuseMinMs: 3_600_000,
   /** Length of a JSON payload's `csr`, characters: room for ML-DSA-87 and a hundred names. */
   csrLength: 49_152,
   /** Length of an `attObj`, characters: room for a TPM with a chain of RSA certificates. */

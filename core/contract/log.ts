@@ -21,10 +21,10 @@ export interface LogPolicy {
   /** How often the log grows, when there is something for it. */
   readonly intervalMs: number;
   /**
-   * What the small file beside the log's key says, if there is one: see core/issuance-log/beside-key.ts. It is
+   * What the small file beside the log's key says, if there is one: see core/issuance-log/vote-file.ts. It is
    * read when this policy is put in force, and whenever a node starts under it.
    */
-  readonly besideKey?: string;
+  readonly voteFile?: string;
 }
 
 /** A subtree of the log: the entries from `start` on, without the one at `end`. */

@@ -77,8 +77,8 @@ function isBelow(value: string, base: string): boolean {
 
 function isInNetwork(value: string, base: string): boolean {
   const network = parseNetwork(base);
-  const octets = ipToBytes(value);
-  return network !== undefined && octets !== undefined && covers(network, octets);
+  const bytes = ipToBytes(value);
+  return network !== undefined && bytes !== undefined && covers(network, bytes);
 }
 
 /** Only a domain is told apart without its case. */

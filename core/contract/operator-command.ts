@@ -4,7 +4,7 @@
 import type { Role } from './role.ts';
 
 /**
- * What an operator wants of operators: see core/operator/operators.ts. `operator` is an id, or where
+ * What an operator wants of operators: see core/operators/operators.ts. `operator` is an id, or where
  * people ask a name; credentials are hashes of 256 bits, base64url.
  */
 export type OperatorCommand =

@@ -35,7 +35,7 @@ export interface CsrFacts {
 
 /** What is needed of a certificate that a client hands back (RFC 8555 §7.6), or a peer tells of. */
 export interface CertificateFacts {
-  /** Serial number in lower-case hexadecimal, two digits an octet, no leading zero octet. */
+  /** Serial number in lower-case hexadecimal, two digits a byte, no leading zero byte. */
   readonly serial: string;
   readonly spkiHash: string;
   /** Validity, Unix ms. */
@@ -54,7 +54,7 @@ export interface Primitives {
   ): Uint8Array;
   /**
    * Seals a secret that is to stand in a record: encrypted and authenticated under a key of 32
-   * octets and a context. Equal arguments give equal octets.
+   * bytes and a context. Equal arguments give equal bytes.
    */
   seal(key: Uint8Array, context: string, content: Uint8Array): Uint8Array;
   /** What was sealed, or undefined when it was not sealed so. */

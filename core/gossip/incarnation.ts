@@ -2,8 +2,8 @@
 // forgotten some of them. Invariant: no name is used twice, whatever was restored or copied.
 
 import { LIMITS } from '../contract/limits.ts';
-import { nodeOf } from '../record/record.ts';
-import type { ReplicaState } from '../replica/replica.ts';
+import { nodeOf } from '../crdt/record.ts';
+import type { ReplicaState } from '../crdt/replica.ts';
 
 /**
  * The same node under a new name; its old events become those of a stranger. The name comes from

@@ -2,9 +2,9 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record } from '../record/record.ts';
-import { digestFrom } from '../replica/digest.ts';
-import { replicaFrom } from '../replica/facts.ts';
+import { digestFrom } from '../crdt/digest.ts';
+import { replicaFrom } from '../crdt/metadata.ts';
+import type { Record } from '../crdt/record.ts';
 import { Client, read } from '../testing/client.ts';
 import { Cluster, descriptorOf } from '../testing/cluster.ts';
 import type { Rig } from '../testing/rig.ts';
@@ -83,8 +83,8 @@ test('a node that has lost its own record calls a new member without it', () => 
   const a = withoutRecord('node/a').rig('a');
   a.administer({ kind: 'register', descriptor: descriptorOf('c') });
   a.advance(1000);
-  const call = a.outbox.find((each) => each.kind === 'ask' && each.peer === 'c');
-  assert.ok(call?.kind === 'ask');
+  const call = a.outbox.find((each) => each.kind === 'send-sync' && each.peer === 'c');
+  assert.ok(call?.kind === 'send-sync');
   assert.is(call.push, null);
 });
 

@@ -1,16 +1,16 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { issuerOf, type NodeDescriptor, readDescriptor } from '../contract/descriptor.ts';
 import type { Command } from '../contract/input.ts';
 import { LIMITS } from '../contract/limits.ts';
+import type { Record } from '../crdt/record.ts';
+import { EMPTY_VECTOR } from '../crdt/version-vector.ts';
 import { toHex } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
-import type { Record } from '../record/record.ts';
-import { EMPTY_VECTOR } from '../replica/version-vector.ts';
 import { Client, type JsonBody, read } from '../testing/client.ts';
 import { Cluster, descriptorOf, urlOf } from '../testing/cluster.ts';
 import { nodeRecord } from '../testing/node-record.ts';
 import type { Rig } from '../testing/rig.ts';
+import { issuerOf, type NodeDescriptor, readDescriptor } from './descriptor.ts';
 import { Membership } from './membership.ts';
 
 function administer(rig: Rig, command: Command): { readonly status: number; body: JsonBody } {
@@ -115,7 +115,7 @@ test('SEED, troubleshooting: a peer that does not introduce itself is named, and
 test('a URL at which nobody was found is tried at once when a node is new: it may be there', () => {
   const members = membership(['http://alias']);
   const tried = (monoMs: number): readonly string[] => {
-    return members.introductions.due(monoMs, EMPTY_VECTOR);
+    return members.handshakes.due(monoMs, EMPTY_VECTOR);
   };
   assert.equal(tried(0), ['http://alias']);
   for (let count = 0; count < 9; count++) members.missed('http://alias', 'nobody is there', 1);
@@ -138,7 +138,7 @@ test('a copied database is named once, however often the copy answers', () => {
   const rig = cluster.rig('a');
   for (let i = 0; i < 5; i++) {
     const descriptor = { ...descriptorOf('a'), url: urlOf('b') };
-    rig.submit({ kind: 'introduced', url: urlOf('b'), descriptor });
+    rig.submit({ kind: 'handshake', url: urlOf('b'), descriptor });
   }
   assert.equal(logged(rig, /probably from a copied database/), ['error']);
   assert.equal(membersOf(rig), ['b']);
@@ -174,7 +174,7 @@ test('newer keys replace older ones, and never the other way round', () => {
   const rig = cluster.rig('a');
   const introduce = (madeMs: number, kem: string): void => {
     rig.submit({
-      kind: 'introduced',
+      kind: 'handshake',
       url: null,
       descriptor: { ...descriptorOf('b'), madeMs, kem },
     });
@@ -189,7 +189,7 @@ test('a node whose record was given other keys writes it again', () => {
   const cluster = new Cluster(['a', 'b']);
   cluster.run(2);
   const forged = { ...descriptorOf('b'), madeMs: 9, kem: 'Zm9yZ2Vk' };
-  cluster.rig('a').submit({ kind: 'introduced', url: null, descriptor: forged });
+  cluster.rig('a').submit({ kind: 'handshake', url: null, descriptor: forged });
   cluster.run(4);
   for (const rig of cluster.rigs.values()) {
     assert.match(JSON.stringify(rig.record('node', 'b')), /"kem":"a2Vt"/);
@@ -212,7 +212,7 @@ test('a removed node is refused by all, knows it, and serves and gossips no more
   gone.advance(60_000);
   const calls = gone.effects
     .slice(before)
-    .filter(({ kind }) => kind === 'ask' || kind === 'introduce');
+    .filter(({ kind }) => kind === 'send-sync' || kind === 'send-handshake');
   assert.equal(calls, []);
 });
 
@@ -224,7 +224,7 @@ test('a node that was away when it was removed is told when it comes back', () =
   cluster.run(10);
   assert.is(cluster.rig('c').node.ready, true);
   assert.equal(membersOf(cluster.rig('a')), ['b']);
-  cluster.mend();
+  cluster.heal();
   const { database, facts } = cluster.rig('c');
   cluster.restart('c', { database, facts });
   cluster.run(10);
@@ -239,12 +239,12 @@ test('what a removed node says is not taken in', () => {
   administer(a, { kind: 'remove', node: 'b' });
   const record = { ...nodeRecord(descriptorOf('x')), dot: { origin: 'b.boot', seq: 99 } };
   const page = pageWith(record);
-  const { ask } = a.effects.find(({ kind }) => kind === 'ask') as { readonly ask: Json };
-  a.submit({ kind: 'told', from: 'b', page });
-  a.submit({ kind: 'asked', exchange: 901, from: 'b', ask, push: page });
+  const { ask } = a.effects.find(({ kind }) => kind === 'send-sync') as { readonly ask: Json };
+  a.submit({ kind: 'sync-response', from: 'b', page });
+  a.submit({ kind: 'sync-request', exchange: 901, from: 'b', ask, push: page });
   a.submit({ kind: 'redeem-asked', exchange: 902, from: 'b', nonces: ['n'], ask });
   assert.is(a.database.has('node/x'), false);
-  const tells = a.effects.filter((effect) => effect.kind === 'tell' && effect.exchange > 900);
+  const tells = a.effects.filter((effect) => effect.kind === 'reply' && effect.exchange > 900);
   assert.equal(tells, []);
 });
 
@@ -257,8 +257,8 @@ test('a removed node that introduces itself again is refused, after a restart to
   cluster.restart('b', { database, facts });
   for (const name of ['a', 'b']) {
     const rig = cluster.rig(name);
-    rig.submit({ kind: 'introduced', url: urlOf('c'), descriptor: descriptorOf('c') });
-    rig.submit({ kind: 'introduced', url: null, descriptor: { ...descriptorOf('c'), madeMs: 9 } });
+    rig.submit({ kind: 'handshake', url: urlOf('c'), descriptor: descriptorOf('c') });
+    rig.submit({ kind: 'handshake', url: null, descriptor: { ...descriptorOf('c'), madeMs: 9 } });
     cluster.deliver();
     assert.not(membersOf(rig).includes('c'));
     assert.is(rig.record('node', 'c').fields['status'], 'removed');
@@ -278,8 +278,8 @@ test('a removed node that comes back is told at the place where it was found', (
   const toldAt = (url: string | null, named: string): readonly string[] => {
     b.effects.length = 0;
     const descriptor = { ...descriptorOf('c'), url: named, madeMs: 5_000 };
-    b.submit({ kind: 'introduced', url, descriptor });
-    const asks = b.effects.flatMap((each) => (each.kind === 'ask' ? [each.url] : []));
+    b.submit({ kind: 'handshake', url, descriptor });
+    const asks = b.effects.flatMap((each) => (each.kind === 'send-sync' ? [each.url] : []));
     b.submit({ kind: 'unreachable', peer: 'c', reason: 'it was told' });
     return asks;
   };
@@ -371,7 +371,7 @@ test('a peer that another node has replaced at its URL is found again', () => {
   cluster.run(2);
   const before = rig.effects.length;
   cluster.run(30);
-  const calls = rig.effects.slice(before).filter(({ kind }) => kind === 'introduce');
+  const calls = rig.effects.slice(before).filter(({ kind }) => kind === 'send-handshake');
   assert.ok(calls.length > 0, 'it introduces itself anew');
   assert.equal(logged(rig, /no KEM key/), [], 'for the keys are known');
 });

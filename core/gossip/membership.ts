@@ -4,20 +4,20 @@
 // start; what was removed never comes back.
 // Never here: writing records (introduction.ts), keys and how they are verified.
 
+import type { Effect } from '../contract/effect.ts';
+import { LIMITS } from '../contract/limits.ts';
+import { valueOf } from '../crdt/lattice.ts';
+import type { Record } from '../crdt/record.ts';
+import { assert } from '../lib/assert.ts';
+import { toHex } from '../lib/bytes.ts';
 import {
   issuerOf,
   type NodeDescriptor,
   readDescriptor,
   sameDescriptor,
   sameKeys,
-} from '../contract/descriptor.ts';
-import type { Effect } from '../contract/effect.ts';
-import { LIMITS } from '../contract/limits.ts';
-import { assert } from '../lib/assert.ts';
-import { toHex } from '../lib/bytes.ts';
-import { valueOf } from '../record/lattice.ts';
-import type { Record } from '../record/record.ts';
-import { Farewells } from './farewells.ts';
+} from './descriptor.ts';
+import { RemovalNotices } from './removal-notices.ts';
 import { Rounds } from './rounds.ts';
 
 export interface MembershipOptions {
@@ -47,12 +47,12 @@ const STRANGER: Contact = { node: undefined, failures: 0 };
 export class Membership {
   #self: NodeDescriptor;
   /** When to introduce ourselves at which configured URL. */
-  readonly introductions: Rounds;
-  readonly farewells: Farewells = new Farewells();
+  readonly handshakes: Rounds;
+  readonly removalNotices: RemovalNotices = new RemovalNotices();
   readonly #isGenuine: (descriptor: NodeDescriptor) => boolean;
   #contacts: Map<string, Contact>;
   readonly #members = new Map<string, NodeDescriptor>();
-  /** By the octets in their nonces, in hexadecimal. */
+  /** By the bytes in their nonces, in hexadecimal. */
   readonly #issuers = new Map<string, string>();
   readonly #removed = new Set<string>();
   #refusals = new Map<string, string>();
@@ -69,7 +69,7 @@ export class Membership {
     this.#isGenuine = options.isGenuine ?? (() => true);
     this.#contacts = new Map(options.peers.map((url) => [url, STRANGER]));
     const { peers, intervalMs } = options;
-    this.introductions = new Rounds({ peers, intervalMs, fanOut: 0 }, seed);
+    this.handshakes = new Rounds({ peers, intervalMs, fanOut: 0 }, seed);
   }
 
   /** This node as it introduces itself. */
@@ -97,7 +97,7 @@ export class Membership {
   }
 
   /** Configured URLs at which nobody has introduced himself. */
-  get strangers(): readonly string[] {
+  get unidentified(): readonly string[] {
     return [...this.#contacts].filter(([, { node }]) => node === undefined).map(([url]) => url);
   }
 
@@ -119,7 +119,7 @@ export class Membership {
   }
 
   /** No peers are configured: this node answers those that call it, and calls nobody. */
-  get isSilent(): boolean {
+  get isPassive(): boolean {
     return this.#contacts.size === 0;
   }
 
@@ -131,7 +131,7 @@ export class Membership {
     return this.#members.get(node)?.url ?? '';
   }
 
-  /** The member whose nonces begin with these octets, in hexadecimal. */
+  /** The member whose nonces begin with these bytes, in hexadecimal. */
   withIssuer(issuer: string): string | undefined {
     return this.#issuers.get(issuer);
   }
@@ -189,7 +189,7 @@ export class Membership {
 
   /** Nobody we may talk to answered at a configured URL. */
   missed(url: string, reason: string, monoMs: number): void {
-    this.introductions.failed(url, monoMs);
+    this.handshakes.failed(url, monoMs);
     const contact = this.#contacts.get(url);
     // Of a peer that was there before it is known that it does not answer.
     if (contact === undefined || (contact.node ?? contact.formerly) !== undefined) return;
@@ -225,12 +225,12 @@ export class Membership {
 
   /** Tells a removed node that it is one, where it was found. Until then the shell may talk to it. */
   bidFarewell(descriptor: NodeDescriptor, url: string): void {
-    if (this.farewells.bid(descriptor, url)) this.#isChanged = true;
+    if (this.removalNotices.bid(descriptor, url)) this.#isChanged = true;
   }
 
   /** A call to a node has ended; if it was removed, that was the last one. */
   left(node: string): void {
-    if (this.farewells.end(node)) this.#isChanged = true;
+    if (this.removalNotices.end(node)) this.#isChanged = true;
   }
 
   /** True when this refusal of an introduction has not just been said already. */
@@ -246,10 +246,10 @@ export class Membership {
     if (!this.#isLoaded) return [];
     const news = this.#news;
     if (this.#isChanged) {
-      const leaving = this.#isRemoved ? [] : this.farewells.descriptors;
+      const leaving = this.#isRemoved ? [] : this.removalNotices.descriptors;
       const members = this.#isRemoved ? [] : [...this.#members.values(), ...leaving];
       const farewells = leaving.map(({ node }) => node);
-      const refused = [...this.#removed].filter((node) => !this.farewells.has(node));
+      const refused = [...this.#removed].filter((node) => !this.removalNotices.has(node));
       const removed = refused.slice(0, LIMITS.removedMembers);
       news.push({ kind: 'members', members, removed, farewells });
     }
@@ -287,7 +287,7 @@ export class Membership {
     }
     this.#members.set(id, descriptor);
     // It may be at a configured URL where nobody was found, whatever it calls itself.
-    if (known === undefined) this.introductions.lookAgain();
+    if (known === undefined) this.handshakes.lookAgain();
     // Ids that begin alike are forged: the nonces stay those of the node that was here first.
     const issuer = toHex(issuerOf(id));
     if (!this.#issuers.has(issuer)) this.#issuers.set(issuer, id);
@@ -300,7 +300,7 @@ export class Membership {
   }
 
   #planIntroductions(): void {
-    this.introductions.keep(this.#isRemoved ? [] : this.strangers);
+    this.handshakes.keep(this.#isRemoved ? [] : this.unidentified);
   }
 
   #log(

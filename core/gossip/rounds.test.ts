@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { EMPTY_VECTOR } from '../replica/version-vector.ts';
+import { EMPTY_VECTOR } from '../crdt/version-vector.ts';
 import { AWAITED_MS, BURST, CALM_MS, DEBOUNCE_MS, Rounds } from './rounds.ts';
 
 const PEERS = ['b', 'c', 'd', 'e'];

@@ -5,8 +5,8 @@
 // Invariant: at most one ask per peer is under way, and no peer is left out for longer than a
 // rotation.
 
+import { coversAll, type VersionVector } from '../crdt/version-vector.ts';
 import { assert } from '../lib/assert.ts';
-import { coversAll, type VersionVector } from '../replica/version-vector.ts';
 
 export interface RoundOptions {
   readonly peers: readonly string[];

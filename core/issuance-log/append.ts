@@ -4,7 +4,7 @@
 // broken off anywhere goes on as it is.
 
 import { toBase64 } from '../lib/bytes.ts';
-import type { Transaction } from '../step/transaction.ts';
+import type { Transaction } from '../runtime/transaction.ts';
 import {
   batchKey,
   placeKey,

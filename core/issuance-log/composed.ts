@@ -4,12 +4,12 @@
 // Invariant: no certificate gets into the log twice, for whoever writes has all of it.
 
 import { LIMITS } from '../contract/limits.ts';
+import type { First } from '../crdt/lattice.ts';
+import type { RecordKey } from '../crdt/record.ts';
 import type { Membership } from '../gossip/membership.ts';
 import { equalBytes, fromBase64 } from '../lib/bytes.ts';
-import { certificateMade } from '../object/records.ts';
-import type { First } from '../record/lattice.ts';
-import type { RecordKey } from '../record/record.ts';
-import type { Transaction } from '../step/transaction.ts';
+import { certificateSpec } from '../object/records.ts';
+import type { Transaction } from '../runtime/transaction.ts';
 import { certificateEntry, nullEntry } from './entry.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { roomAt } from './message.ts';
@@ -122,7 +122,7 @@ function entryOf(tx: Transaction, name: string): Uint8Array | undefined {
   }
   // Of some certificates only an order is known that replaces them.
   if (record?.fields['made'] === undefined) return undefined;
-  return certificateEntry(tx.primitives.sha256, fromBase64(certificateMade(record).der)!);
+  return certificateEntry(tx.primitives.sha256, fromBase64(certificateSpec(record).der)!);
 }
 
 /** Members that vote already, or have shown that they keep the log. */

@@ -22,7 +22,7 @@ test('two of five voters lose their databases, and of those who chose a batch on
   const chosen = entriesOf(cluster.rig('c'));
   assert.ok(chosen.length > entriesOf(cluster.rig('e')).length);
   for (const node of 'ab') empty(cluster, node);
-  cluster.mend();
+  cluster.heal();
   cluster.run(60);
   for (const node of 'abde') assert.equal(entriesOf(cluster.rig(node)), chosen, node);
 });

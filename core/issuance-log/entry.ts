@@ -22,18 +22,18 @@ export interface EntryExtension {
   readonly data: Uint8Array;
 }
 
-const NO_OCTETS = new Uint8Array(0);
+const NO_BYTES = new Uint8Array(0);
 
 /** The entry of an ordinary certificate in DER, which has been read before. */
 export function certificateEntry(sha256: Sha256, der: Uint8Array): Uint8Array {
   const hash = sha256(signedPartOf(der));
   const extensions = [{ type: FORMAT.certificateHashExtension, data: hash }];
-  return encodeEntry({ extensions, type: FORMAT.nullEntry, data: NO_OCTETS });
+  return encodeEntry({ extensions, type: FORMAT.nullEntry, data: NO_BYTES });
 }
 
 /** An entry that says nothing. */
 export function nullEntry(): Uint8Array {
-  return encodeEntry({ extensions: [], type: FORMAT.nullEntry, data: NO_OCTETS });
+  return encodeEntry({ extensions: [], type: FORMAT.nullEntry, data: NO_BYTES });
 }
 
 export function encodeEntry({ extensions, type, data }: LogEntry): Uint8Array {
@@ -50,7 +50,7 @@ export function readEntry(bytes: Uint8Array): LogEntry | undefined {
   const fields = new FieldReader(bytes);
   const extensions = readExtensions(fields.vector(2));
   const type = fields.uint(2);
-  if (bytes.length > FORMAT.mostEntryOctets || !extensions || type === undefined) return undefined;
+  if (bytes.length > FORMAT.maxEntryBytes || !extensions || type === undefined) return undefined;
   const data = fields.rest();
   const isKnown = type === FORMAT.certificateEntry || (type === FORMAT.nullEntry && !data.length);
   return isKnown ? { extensions, type, data } : undefined;

@@ -6,13 +6,13 @@
 
 export const FORMAT = {
   /** MTC, Issuance Logs: an index has 48 bits, and so has the end of an interval. */
-  mostEntries: 281_474_976_710_655,
+  maxEntries: 281_474_976_710_655,
   /** mtc-tlog, Parameters: the hash is SHA-256. */
-  hashOctets: 32,
+  hashBytes: 32,
   /** tlog-tiles, Merkle Tree: hashes of a full tile. */
   tileWidth: 256,
-  /** MTC, Log Entries: octets of one entry. */
-  mostEntryOctets: 65_535,
+  /** MTC, Log Entries: bytes of one entry. */
+  maxEntryBytes: 65_535,
 
   /** MTC, Log Entries: MTCLogEntryType. */
   nullEntry: 0,

@@ -2,7 +2,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { LIMITS } from '../contract/limits.ts';
 import { toBase64 } from '../lib/bytes.ts';
-import type { Transaction } from '../step/transaction.ts';
+import type { Transaction } from '../runtime/transaction.ts';
 import { issue } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { PRIMITIVES, Rig } from '../testing/rig.ts';
@@ -91,7 +91,7 @@ test('without a majority the log pauses, and certificates go on', () => {
   cluster.run(10);
   assert.is(certificatesOf(cluster.rig('a')).length, 1);
   assert.equal(loggedOn(cluster.rig('a')), []);
-  cluster.mend();
+  cluster.heal();
   cluster.run(170);
   requireSame([...cluster.rigs.values()]);
   assert.is(loggedOn(cluster.rig('a')).length, 1);
@@ -103,9 +103,9 @@ test('a node that came back from a backup votes once the others have told what i
   const [database, facts] = [new Map(b.database), new Map(b.facts)];
   issue(cluster.rig('a'), 'a.test');
   cluster.run(6);
-  const { besideKey } = b;
+  const { voteFile } = b;
   cluster.stop('b');
-  cluster.restart('b', { database, facts, policy: { log: { ...LOG, besideKey: besideKey! } } });
+  cluster.restart('b', { database, facts, policy: { log: { ...LOG, voteFile: voteFile! } } });
   cluster.run(2);
   assert.ok(cluster.rig('b').logs.some(({ message }) => /votes may have been lost/.test(message)));
   issue(cluster.rig('a'), 'again.test');
@@ -144,10 +144,10 @@ test('a file that a full disk has left behind catches up before there are more v
     node: 'a',
     database,
     facts,
-    policy: { log: { ...LOG, besideKey: 'a 9' } },
+    policy: { log: { ...LOG, voteFile: 'a 9' } },
   });
   rig.advance(1000);
-  assert.is(rig.besideKey, 'a 50\n');
+  assert.is(rig.voteFile, 'a 50\n');
 });
 
 test('the log of a single node stands still after a restore, and orders go on', () => {
@@ -156,12 +156,12 @@ test('the log of a single node stands still after a restore, and orders go on', 
   const [database, facts] = [new Map(before.database), new Map(before.facts)];
   issue(before, 'lost.test');
   before.advance(1000);
-  const { besideKey } = before;
+  const { voteFile } = before;
   const rig = new Rig({
     node: 'a',
     database,
     facts,
-    policy: { log: { ...LOG, besideKey: besideKey! } },
+    policy: { log: { ...LOG, voteFile: voteFile! } },
   });
   issue(rig, 'a.test');
   for (let seconds = 0; seconds < 4; seconds++) rig.advance(1000);
@@ -176,9 +176,9 @@ test('the log of a single node goes on once its newest database and file are put
   const [older, olderFacts] = [new Map(before.database), new Map(before.facts)];
   issue(before, 'last.test');
   before.advance(1000);
-  const { database, facts, besideKey } = before;
+  const { database, facts, voteFile } = before;
   const start = (from: Pick<Rig, 'database' | 'facts'>, file: string | undefined): Rig => {
-    const log = { ...LOG, ...(file !== undefined && { besideKey: file }) };
+    const log = { ...LOG, ...(file !== undefined && { voteFile: file }) };
     const rig = new Rig({ node: 'a', ...from, policy: { log } });
     for (let seconds = 0; seconds < 4; seconds++) rig.advance(1000);
     return rig;
@@ -187,15 +187,15 @@ test('the log of a single node goes on once its newest database and file are put
     return logs.some(({ message }) => /stalled/.test(message));
   };
   const wrong = [
-    start({ database: older, facts: olderFacts }, besideKey),
+    start({ database: older, facts: olderFacts }, voteFile),
     start({ database, facts }, undefined),
     start({ database, facts }, 'another 7'),
   ];
   for (const rig of wrong) {
     assert.ok(isStanding(rig));
-    assert.is(rig.besideKey, undefined, 'the file stays as it is');
+    assert.is(rig.voteFile, undefined, 'the file stays as it is');
   }
-  const rig = start({ database, facts }, besideKey);
+  const rig = start({ database, facts }, voteFile);
   assert.not(isStanding(rig));
   issue(rig, 'next.test');
   for (let seconds = 0; seconds < 4; seconds++) rig.advance(1000);
@@ -248,7 +248,7 @@ test('nodes that come together learn the log from the one that is left of those 
   cluster.stop('a');
   cluster.rig('b').administer({ kind: 'remove', node: 'a' });
   cluster.run(4);
-  cluster.mend();
+  cluster.heal();
   issue(cluster.rig('b'), 'b.test');
   cluster.run(170);
   const left = ['b', 'c', 'd', 'e'].map((name) => cluster.rig(name));
@@ -277,11 +277,11 @@ test('switched on again, the log takes in what was issued meanwhile, wherever it
   const before = new Rig({ node: 'a' });
   issue(before, 'a.test');
   const [certificate] = before.select({ kind: 'certificate', limit: 1 });
-  const runWith = ({ database, facts, besideKey }: Rig, serials: readonly string[]): Rig => {
+  const runWith = ({ database, facts, voteFile }: Rig, serials: readonly string[]): Rig => {
     for (const id of serials) database.set(`certificate/${id}`, { ...certificate!, id });
     // As an older version has left it: all are looked through.
     database.delete('log.known/log');
-    const log = { ...LOG, ...(besideKey !== undefined && { besideKey }) };
+    const log = { ...LOG, ...(voteFile !== undefined && { voteFile }) };
     const rig = new Rig({ node: 'a', database, facts, policy: { log } });
     for (let seconds = 0; seconds < 15; seconds++) rig.advance(1000);
     return rig;

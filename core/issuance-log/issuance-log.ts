@@ -8,7 +8,7 @@ import { LIMITS } from '../contract/limits.ts';
 import type { LogPolicy } from '../contract/log.ts';
 import { Backlog } from './backlog.ts';
 import { FORMAT } from './format.ts';
-import type { Inquiry } from './inquiry.ts';
+import type { Learner } from './learner.ts';
 import type { LoggedEntry } from './rows.ts';
 import type { Votes } from './votes.ts';
 import { startSlot, type WriteSlot } from './write-slot.ts';
@@ -57,7 +57,7 @@ export class IssuanceLog {
   #isWorking = false;
   isDoubted = false;
   /** What the others are being asked about the next batch. */
-  inquiry: Inquiry | undefined;
+  inquiry: Learner | undefined;
   /** The greatest size that another node has spoken of. */
   heardSize = 0;
   /** Members that have answered: they keep this log, too. */

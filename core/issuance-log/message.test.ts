@@ -116,7 +116,7 @@ test('whatever a peer asks, it gets one answer, and the node goes on', () => {
         question: question as Json,
       });
       for (let waited = 0; waited < 3; waited++) rig.advance(1000);
-      const told = rig.outbox.filter(({ kind }) => kind === 'tell');
+      const told = rig.outbox.filter(({ kind }) => kind === 'reply');
       assert.is(told.length, 1);
     }),
     { numRuns: 150 },

@@ -104,8 +104,8 @@ function readBatch(json: Json | undefined, place: number): Batch | undefined {
   const { entries, voters } = json;
   if (!isList(entries, roomAt(place)) || !isList(voters, LIMITS.members + 1)) return undefined;
   if (!entries.every(isEntry) || !voters.every(isName)) return undefined;
-  const octets = entries.reduce((sum, entry) => sum + entry.length, 0);
-  if (octets > LIMITS.logBatchLength || new Set(voters).size < voters.length) return undefined;
+  const bytes = entries.reduce((sum, entry) => sum + entry.length, 0);
+  if (bytes > LIMITS.logBatchLength || new Set(voters).size < voters.length) return undefined;
   return { entries, voters };
 }
 
@@ -155,7 +155,7 @@ function isName(json: Json | undefined): json is string {
 
 function isPlace(json: Json | undefined): json is number {
   return (
-    Number.isSafeInteger(json) && (json as number) >= 0 && (json as number) <= FORMAT.mostEntries
+    Number.isSafeInteger(json) && (json as number) >= 0 && (json as number) <= FORMAT.maxEntries
   );
 }
 
@@ -164,5 +164,5 @@ function isEpoch(json: Json | undefined): json is number {
 }
 
 function isHash(json: Json | undefined): json is string {
-  return typeof json === 'string' && fromBase64(json)?.length === FORMAT.hashOctets;
+  return typeof json === 'string' && fromBase64(json)?.length === FORMAT.hashBytes;
 }

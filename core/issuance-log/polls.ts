@@ -3,14 +3,14 @@
 // Invariant: a vote is on disk before it is told; nobody votes with a node whose log has other
 // entries; an answer is taken for no other question than its own.
 
-import type { Cluster } from '../cluster/cluster.ts';
 import type { Input } from '../contract/input.ts';
 import { LIMITS } from '../contract/limits.ts';
+import type { Gossip } from '../gossip/gossip.ts';
 import { toBase64 } from '../lib/bytes.ts';
-import type { Transaction } from '../step/transaction.ts';
+import type { Transaction } from '../runtime/transaction.ts';
 import { isFalse } from './composed.ts';
-import { Inquiry, type Word } from './inquiry.ts';
 import type { IssuanceLog } from './issuance-log.ts';
+import { Learner, type Word } from './learner.ts';
 import {
   answerToJson,
   type LogAnswer,
@@ -27,7 +27,7 @@ import type { SlotEffect } from './write-slot.ts';
 
 type InputOf<K extends Input['kind']> = Extract<Input, { kind: K }>;
 
-function ask(tx: Transaction, cluster: Cluster, to: string, question: LogQuestion): void {
+function ask(tx: Transaction, cluster: Gossip, to: string, question: LogQuestion): void {
   const url = cluster.membership.urlOf(to);
   tx.emit({ kind: 'poll', peer: to, url, question: questionToJson(question) });
 }
@@ -35,7 +35,7 @@ function ask(tx: Transaction, cluster: Cluster, to: string, question: LogQuestio
 /** Asks the voters that a step wants asked. */
 export function askVoters(
   tx: Transaction,
-  cluster: Cluster,
+  cluster: Gossip,
   log: IssuanceLog,
   effects: readonly SlotEffect[],
 ): void {
@@ -52,18 +52,18 @@ export function askVoters(
  * Asks all members that can be reached what was chosen at the place of this node: now and then, and at
  * once when somebody has spoken of a longer log.
  */
-export function inquire(tx: Transaction, cluster: Cluster, log: IssuanceLog): void {
+export function inquire(tx: Transaction, cluster: Gossip, log: IssuanceLog): void {
   const { votes, head } = log.durable!;
   const { place, accepted } = votes;
   const { membership, rounds } = cluster;
   const peers = membership.peers.filter((peer) => {
-    return rounds.isReachable(peer) && !cluster.isOlder(peer);
+    return rounds.isReachable(peer) && !cluster.isLegacy(peer);
   });
   const have = accepted && digestOf(tx, accepted.batch);
   for (const to of peers) {
     ask(tx, cluster, to, { log: log.policy.id, place, head, kind: 'learn', have });
   }
-  log.inquiry = peers.length === 0 ? undefined : new Inquiry(place, peers);
+  log.inquiry = peers.length === 0 ? undefined : new Learner(place, peers);
   log.askMonoMs = tx.now.monoMs + log.askPauseMs;
   // Somebody may have joined or left.
   log.isWanting = true;
@@ -78,7 +78,7 @@ export function answerPoll(
 ): 'wait' | undefined {
   const { exchange, from } = input;
   const tell = (answer: LogAnswer): undefined => {
-    tx.emit({ kind: 'tell', exchange, page: answerToJson(answer) });
+    tx.emit({ kind: 'reply', exchange, page: answerToJson(answer) });
   };
   const asked = readQuestion(input.question, from);
   if (log?.durable === undefined || asked === undefined) return tell(NO_ANSWER);
@@ -121,7 +121,7 @@ function chosenAt(tx: Transaction, log: IssuanceLog, from: string, asked: LogQue
 /** Takes in an answer. */
 export function takeAnswer(
   tx: Transaction,
-  cluster: Cluster,
+  cluster: Gossip,
   log: IssuanceLog,
   input: InputOf<'polled'>,
 ): void {
@@ -166,7 +166,7 @@ function wordOf(tx: Transaction, log: IssuanceLog, have: string | null, answer: 
 /** A node that was asked has not answered. */
 export function missAnswer(
   tx: Transaction,
-  cluster: Cluster,
+  cluster: Gossip,
   log: IssuanceLog,
   asked: LogQuestion,
   from: string,
@@ -179,7 +179,7 @@ export function missAnswer(
 /** What a node says of the next batch; once all have said it, this one knows. */
 function hear(
   tx: Transaction,
-  cluster: Cluster,
+  cluster: Gossip,
   log: IssuanceLog,
   from: string,
   word: Word | undefined,

@@ -37,7 +37,7 @@ function altered(proof: Proof, at: number): readonly Proof[] {
   ];
   if (one === undefined) return extra;
   const place = proof.indexOf(one);
-  const bent = one.map((octet, index) => (index === at % 32 ? octet ^ 1 : octet));
+  const bent = one.map((byte, index) => (index === at % 32 ? byte ^ 1 : byte));
   const others = [bent, one.subarray(1), new Uint8Array(33)];
   return [
     ...extra,

@@ -22,7 +22,7 @@ test('what was signed alone is never signed anew, whatever the removed node reme
   issue(cluster.rig('a'), 'b.example.com');
   cluster.run(6);
   const before = entriesOf(cluster.rig('a'));
-  const policyOf = ({ besideKey }: Rig) => ({ log: { ...LOG, besideKey: besideKey! } });
+  const policyOf = ({ voteFile }: Rig) => ({ log: { ...LOG, voteFile: voteFile! } });
   cluster.restart('a', { ...backup, policy: policyOf(cluster.rig('a')) });
   cluster.restart('b', { database: off.database, facts: off.facts, policy: policyOf(off) });
   cluster.run(6);
@@ -43,7 +43,7 @@ test('a new node does not wait for the word of members that were removed since i
   cluster.run(6);
   // While the founder is a member, only its word counts for the first batch.
   cluster.stop('a');
-  cluster.mend();
+  cluster.heal();
   cluster.run(40);
   assert.equal(entriesOf(cluster.rig('e')), []);
   for (const node of ['c', 'd', 'a']) {
@@ -74,7 +74,7 @@ for (const count of [3, 4, 5, 6, 7]) {
       cluster.stop(node);
       witness.administer({ kind: 'remove', node });
     }
-    cluster.mend();
+    cluster.heal();
     cluster.run(200);
     assert.ok(
       entriesOf(witness).length > chosen.length,
@@ -102,7 +102,7 @@ test('voters that have accepted another batch learn the chosen one from its last
     cluster.stop(node);
     cluster.rig('c').administer({ kind: 'remove', node });
   }
-  cluster.mend();
+  cluster.heal();
   cluster.run(60);
   for (const node of 'ab') assert.equal(entriesOf(cluster.rig(node)), entriesOf(cluster.rig('c')));
 });

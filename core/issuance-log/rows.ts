@@ -4,10 +4,10 @@
 // Invariant: rows of one place never change, but for tiles and the list of a tile's batches, which
 // grow; rows of two logs lie side by side.
 
+import type { Selection } from '../crdt/columns.ts';
+import type { Record, RecordKey } from '../crdt/record.ts';
 import { fromBase64, toBase64 } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
-import type { Selection } from '../record/columns.ts';
-import type { Record, RecordKey } from '../record/record.ts';
 import { FORMAT } from './format.ts';
 
 type Fields = Record['fields'];
@@ -99,7 +99,7 @@ export function serialOf({ serial }: Pick<LoggedEntry, 'serial'>, place: number)
 
 /** MTC, Certificate Format: the number of the log, which is 1, and the place in 48 bits. */
 export function serialAt(place: number): string {
-  return `0${(FORMAT.mostEntries + 1 + place).toString(16)}`;
+  return `0${(FORMAT.maxEntries + 1 + place).toString(16)}`;
 }
 
 /** Where a certificate stands, by its serial number, or by its order (`orderName`). */

@@ -1,9 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Cluster } from '../cluster/cluster.ts';
-import { Leases } from '../cluster/leases.ts';
-import type { Record } from '../record/record.ts';
-import type { Transaction } from '../step/transaction.ts';
+import type { Record } from '../crdt/record.ts';
+import type { Gossip } from '../gossip/gossip.ts';
+import { Leases } from '../lease/leases.ts';
+import type { Transaction } from '../runtime/transaction.ts';
 import { IssuanceLog } from './issuance-log.ts';
 import { orderName } from './rows.ts';
 import { holdsSlot } from './slot-lease.ts';
@@ -27,7 +27,7 @@ function mayWrite(monoMs: number, order?: string): boolean {
   log.begin('ours', { votes, head: '', epoch: 0, voter: 'ours', count: 0 }, 0);
   if (order !== undefined) log.orders.add(orderName(order, 'at'));
   const tx = { get: () => SLOT, now: { wallMs: 0, monoMs } } as unknown as Transaction;
-  return holdsSlot(tx, log, { leases } as unknown as Cluster);
+  return holdsSlot(tx, log, { leases } as unknown as Gossip);
 }
 
 test('nobody writes while the slot is held by another, nor once it lapsed without being asked', () => {

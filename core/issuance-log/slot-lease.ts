@@ -3,11 +3,11 @@
 // that reaches no majority loses it.
 // Invariant: it saves votes that get in each other's way, and decides nothing.
 
-import type { Cluster } from '../cluster/cluster.ts';
-import { ownerOf } from '../cluster/leases.ts';
-import { tagOf } from '../object/maker.ts';
-import type { RecordKey } from '../record/record.ts';
-import type { Transaction } from '../step/transaction.ts';
+import type { RecordKey } from '../crdt/record.ts';
+import type { Gossip } from '../gossip/gossip.ts';
+import { ownerOf } from '../lease/leases.ts';
+import { tagOf } from '../object/creator.ts';
+import type { Transaction } from '../runtime/transaction.ts';
 import { hasWork } from './composed.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { orderIn } from './rows.ts';
@@ -18,7 +18,7 @@ export function slotKey({ policy }: IssuanceLog): RecordKey {
 }
 
 /** After a start: the lease counts from now. */
-export function watchSlot(tx: Transaction, log: IssuanceLog, { leases }: Cluster): void {
+export function watchSlot(tx: Transaction, log: IssuanceLog, { leases }: Gossip): void {
   const lease = tx.stored(slotKey(log));
   if (lease !== undefined) leases.observe(lease, tx.now.monoMs);
 }
@@ -28,7 +28,7 @@ export function watchSlot(tx: Transaction, log: IssuanceLog, { leases }: Cluster
  * order that it has made: that is one node, so they do not all begin at once. The only voter always may:
  * whoever else holds the slot is further on, and needs it there.
  */
-export function holdsSlot(tx: Transaction, log: IssuanceLog, { leases }: Cluster): boolean {
+export function holdsSlot(tx: Transaction, log: IssuanceLog, { leases }: Gossip): boolean {
   const { kind, id } = slotKey(log);
   const lease = tx.get(kind, id);
   const { monoMs } = tx.now;
@@ -43,15 +43,15 @@ export function holdsSlot(tx: Transaction, log: IssuanceLog, { leases }: Cluster
 }
 
 /** The first that writes claims the slot; later on it says that it is still there. */
-export function renewSlot(tx: Transaction, log: IssuanceLog, { leases }: Cluster): void {
+export function renewSlot(tx: Transaction, log: IssuanceLog, { leases }: Gossip): void {
   const { kind, id } = slotKey(log);
   const lease = tx.get(kind, id);
   if (lease === undefined) {
-    tx.create(kind, id, { claim: leases.claimed({ kind, id, fields: {} }, tx.stamp()).owner });
+    tx.create(kind, id, { claim: leases.claimed({ kind, id, fields: {} }, tx.timestamp()).owner });
   } else if (!leases.isHeld(lease, tx.now.monoMs)) {
-    tx.put(kind, id, { claim: leases.claimed(lease, tx.stamp()).owner });
+    tx.put(kind, id, { claim: leases.claimed(lease, tx.timestamp()).owner });
   } else if (log.size > log.renewedSize && leases.isAging(lease, tx.now.monoMs)) {
-    tx.put(kind, id, { claim: leases.continued(lease, tx.stamp()).owner });
+    tx.put(kind, id, { claim: leases.continued(lease, tx.timestamp()).owner });
     log.renewedSize = log.size;
   }
 }
@@ -60,11 +60,7 @@ export function renewSlot(tx: Transaction, log: IssuanceLog, { leases }: Cluster
  * Takes the slot over: from a node that has not written for too long, if there is something to write; from
  * one that has left it, in any case, so that whoever writes next need not ask whose it is.
  */
-export function seizeSlot(
-  tx: Transaction,
-  log: IssuanceLog,
-  { leases, membership }: Cluster,
-): void {
+export function seizeSlot(tx: Transaction, log: IssuanceLog, { leases, membership }: Gossip): void {
   const { kind, id } = slotKey(log);
   const lease = tx.get(kind, id);
   const { monoMs } = tx.now;
@@ -74,7 +70,7 @@ export function seizeSlot(
   if (lease === undefined || leases.lapsedMs(lease, monoMs) === undefined) return;
   const isLeft = ownerOf(lease)?.released === true;
   if (!isLeft && (!hasWork(log, node!, membership) || monoMs < log.writeMonoMs)) return;
-  tx.put(kind, id, { claim: leases.claimed(lease, tx.stamp()).owner });
+  tx.put(kind, id, { claim: leases.claimed(lease, tx.timestamp()).owner });
   tx.mark(
     isLeft ? 'the write slot of the log was left' : 'the write slot of the log was taken over',
   );

@@ -5,12 +5,12 @@ import * as assert from 'uvu/assert';
 import { issue } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { Rig } from '../testing/rig.ts';
-import type { LogStanding } from './status.ts';
+import type { LogStatus } from './status.ts';
 import { LOG } from './testing/logged.ts';
 
 const policy = { log: LOG };
 
-function standingOf(rig: Rig): LogStanding {
+function standingOf(rig: Rig): LogStatus {
   const { status, body } = rig.administer({ kind: 'log-status' })!;
   assert.is(status, 200);
   return JSON.parse(String(body));

@@ -3,14 +3,14 @@
 // Invariant: looking changes nothing. Never here: what was signed, which the database says.
 
 import type { WebResponse } from '../contract/effect.ts';
-import { done, refusal } from '../step/command-answer.ts';
-import type { Transaction } from '../step/transaction.ts';
-import { isBeyondRecall } from './beside-key.ts';
+import { done, refusal } from '../runtime/result.ts';
+import type { Transaction } from '../runtime/transaction.ts';
 import { FORMAT } from './format.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { placeKey } from './rows.ts';
+import { isBeyondRecall } from './vote-file.ts';
 import { remembers } from './votes.ts';
-import type { Keeper } from './work.ts';
+import type { LogReplica } from './work.ts';
 
 /** A node that decides with others what comes next in the log. */
 export interface Voter {
@@ -23,7 +23,7 @@ export interface Voter {
 }
 
 /** As `log-status` is answered. */
-export interface LogStanding {
+export interface LogStatus {
   /** How many entries the log has here. */
   readonly size: number;
   /** Certificates that this node knows, and the log has yet to take in. */
@@ -40,7 +40,7 @@ const LOST = 'its database or its log-votes file is out of date';
 /** `unready`: why this node does not serve, if it does not. */
 export function logStatus(
   tx: Transaction,
-  keeper: Keeper | undefined,
+  keeper: LogReplica | undefined,
   unready: string | undefined,
 ): WebResponse {
   if (keeper === undefined)
@@ -58,12 +58,12 @@ export function logStatus(
       stopped: reasonToStop(voters),
     },
     voters: voters.map((voter) => ({ ...voter })),
-  } satisfies LogStanding);
+  } satisfies LogStatus);
 }
 
 /** Why the log does not grow, as far as can be said without reading; undefined: it does, or there is none. */
 export function stoppedLog(
-  keeper: Keeper | undefined,
+  keeper: LogReplica | undefined,
   unready: string | undefined,
 ): string | undefined {
   if (keeper?.log.durable === undefined) return undefined;
@@ -82,7 +82,7 @@ function countWaiting(tx: Transaction, log: IssuanceLog): number {
 }
 
 function voterOf(
-  { log, node: self, cluster }: Keeper,
+  { log, node: self, cluster }: LogReplica,
   node: string,
   unready: string | undefined,
 ): Voter {

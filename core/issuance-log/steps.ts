@@ -2,13 +2,13 @@
 // Invariant: votes, and a batch that they lead to, are written in one transaction, before anything
 // that shows them; a step that lacks a row leaves no trace.
 
+import type { RecordKey } from '../crdt/record.ts';
 import { assert } from '../lib/assert.ts';
-import type { RecordKey } from '../record/record.ts';
-import type { Transaction } from '../step/transaction.ts';
+import type { Transaction } from '../runtime/transaction.ts';
 import { append } from './append.ts';
-import { besideKeyText } from './beside-key.ts';
 import type { DurableVotes, IssuanceLog } from './issuance-log.ts';
 import { readLogged, votesKey } from './rows.ts';
+import { voteFileText } from './vote-file.ts';
 import type { Ballot } from './votes.ts';
 import { noteKnown } from './walk.ts';
 import { type SlotEffect, type SlotInput, step } from './write-slot.ts';
@@ -59,7 +59,7 @@ export function save(tx: Transaction, log: IssuanceLog, durable: DurableVotes): 
   log.durable = durable;
   const { kind, id } = votesKey(log.policy.id);
   tx.create(kind, id, { ...durable, votes: durable.votes as never });
-  tx.besideKey = besideKeyText(durable);
+  tx.sidecar = voteFileText(durable);
 }
 
 function epochOf(ballot: Ballot | null | undefined): number {

@@ -17,7 +17,7 @@ import { FORMAT } from './format.ts';
 import { type Interval, isSubtree, powerFrom } from './subtree.ts';
 import { emptyHash, hashAbove, nodeHash, type Sha256 } from './tree-hash.ts';
 
-const { hashOctets, tileWidth } = FORMAT;
+const { hashBytes, tileWidth } = FORMAT;
 
 export interface Tiles {
   readonly sha256: Sha256;
@@ -33,14 +33,14 @@ export interface Tile {
 
 /** The tiles that change when entries with these hashes follow the first `size` ones. */
 export function grown(tiles: Tiles, size: number, entries: readonly Uint8Array[]): readonly Tile[] {
-  assert(size + entries.length <= FORMAT.mostEntries, 'the log has room');
+  assert(size + entries.length <= FORMAT.maxEntries, 'the log has room');
   const changed: Tile[] = [];
   let added = entries;
   let before = size;
   for (let level = 0; added.length > 0; level++) {
     const longer = lengthened(tiles, level, before, added);
     changed.push(...longer);
-    const full = longer.filter(({ hashes }) => hashes.length === tileWidth * hashOctets);
+    const full = longer.filter(({ hashes }) => hashes.length === tileWidth * hashBytes);
     added = full.map(({ hashes }) => hashAbove(tiles.sha256, hashes));
     before = Math.floor(before / tileWidth);
   }
@@ -66,8 +66,8 @@ function fullHash({ sha256, read }: Tiles, start: number, size: number): Uint8Ar
   let unit = 1;
   for (; unit * tileWidth <= size; unit *= tileWidth) level++;
   const first = start / unit;
-  const from = (first % tileWidth) * hashOctets;
-  const to = from + (size / unit) * hashOctets;
+  const from = (first % tileWidth) * hashBytes;
+  const to = from + (size / unit) * hashBytes;
   const tile = read(level, Math.floor(first / tileWidth));
   assert(tile.length >= to, 'the tile has what the log has');
   return hashAbove(sha256, tile.subarray(from, to));
@@ -85,10 +85,10 @@ function lengthened(
   let width = before % tileWidth;
   for (let at = 0; at < added.length; index++, width = 0) {
     const next = added.slice(at, at + tileWidth - width);
-    const hashes = new Uint8Array((width + next.length) * hashOctets);
-    if (width > 0) hashes.set(tiles.read(level, index).subarray(0, width * hashOctets));
+    const hashes = new Uint8Array((width + next.length) * hashBytes);
+    if (width > 0) hashes.set(tiles.read(level, index).subarray(0, width * hashBytes));
     next.forEach((hash, place) => {
-      hashes.set(hash, (width + place) * hashOctets);
+      hashes.set(hash, (width + place) * hashBytes);
     });
     changed.push({ level, index, hashes });
     at += next.length;

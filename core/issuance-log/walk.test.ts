@@ -16,10 +16,15 @@ function pass(rig: Rig, seconds: number): void {
 }
 
 /** A process on what another one has left, `afterMs` later. */
-function restarted(before: Rig, afterMs = 1000, besideKey = before.besideKey ?? ''): Rig {
+function restarted(before: Rig, afterMs = 1000, voteFile = before.voteFile ?? ''): Rig {
   const { database, facts } = before;
-  const rig = new Rig({ node: 'a', policy: { log: { ...LOG, besideKey } }, database, facts });
-  rig.besideKey = besideKey;
+  const rig = new Rig({
+    node: 'a',
+    policy: { log: { ...LOG, voteFile: voteFile } },
+    database,
+    facts,
+  });
+  rig.voteFile = voteFile;
   rig.now = { wallMs: before.now.wallMs + afterMs, monoMs: rig.now.monoMs };
   return rig;
 }
@@ -63,7 +68,7 @@ test('what the log lacked when that was noted is not forgotten', () => {
   const second = restarted(rig, 1000, 'another 7');
   pass(second, 3);
   assert.is(lackingOn(second).length, 1);
-  const third = restarted(second, 1000, rig.besideKey);
+  const third = restarted(second, 1000, rig.voteFile);
   pass(third, 3);
   assert.not(isWhole(third));
   assert.equal(lackingOn(third), []);

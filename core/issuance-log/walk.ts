@@ -6,11 +6,11 @@
 // Invariant: a page at a time, and none while there is no room for it; what is noted speaks for all
 // certificates that the vector covers.
 
-import type { Chore } from '../contract/input.ts';
+import type { JobInput } from '../contract/input.ts';
 import { LIMITS } from '../contract/limits.ts';
-import type { Fields } from '../record/merge.ts';
-import { heldOf, vectorOf } from '../replica/replica.ts';
-import type { Transaction } from '../step/transaction.ts';
+import type { Fields } from '../crdt/merge.ts';
+import { storedVector, vectorOf } from '../crdt/replica.ts';
+import type { Transaction } from '../runtime/transaction.ts';
 import { FORMAT } from './format.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { knownKey, placeKey } from './rows.ts';
@@ -45,23 +45,23 @@ export function goOnFrom(tx: Transaction, log: IssuanceLog, fields: Fields | und
   if (agoMs < 0 || agoMs > LIMITS.logWalkMs || !log.backlog.takeIncomplete()) return;
   log.walkedMs = walkedMs;
   for (const serial of lacking) log.lacks(serial, tx.now.monoMs);
-  log.news = [...heldOf(tx.replica)].flatMap(([origin, seq]) => {
+  log.news = [...storedVector(tx.replica)].flatMap(([origin, seq]) => {
     const afterSeq = seen[origin] ?? 0;
     return seq > afterSeq ? [{ origin, afterSeq, limit }] : [];
   });
 }
 
 /** The chore that looks for what the log may lack; undefined when all is known, or one is under way. */
-export function beginWalk(log: IssuanceLog, chore: Chore): Chore | undefined {
+export function beginWalk(log: IssuanceLog, chore: JobInput): JobInput | undefined {
   if (log.walkedTo !== undefined) return undefined;
   if (log.backlog.takeIncomplete()) log.news = [];
   else if (log.news.length === 0) return undefined;
   log.walkedTo = '';
-  return { ...chore, chore: 'log-walk', afterId: '' };
+  return { ...chore, job: 'log-walk', afterId: '' };
 }
 
 /** Looks at one page. Returns the chore for the next one. */
-export function walk(tx: Transaction, log: IssuanceLog, chore: Chore): Chore | undefined {
+export function walk(tx: Transaction, log: IssuanceLog, chore: JobInput): JobInput | undefined {
   // Begun for a log that was switched off meanwhile.
   if (log.walkedTo !== chore.afterId) return undefined;
   const isOfNews = log.news.length > 0;

@@ -2,13 +2,12 @@
 // have chosen, writes while the slot is its own, and has the log signed as it has it.
 // Invariant: nothing here is waited for by an order; all of it can be done twice without harm.
 
-import type { Cluster } from '../cluster/cluster.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { LogSubtree } from '../contract/log.ts';
+import type { Gossip } from '../gossip/gossip.ts';
 import { fromBase64, toBase64 } from '../lib/bytes.ts';
-import type { Transaction } from '../step/transaction.ts';
+import type { Transaction } from '../runtime/transaction.ts';
 import { tilesOf } from './append.ts';
-import { countBeyond, hasLostVotes, isBeyondRecall, isFarBehind, leftAt } from './beside-key.ts';
 import { composed } from './composed.ts';
 import type { DurableVotes, IssuanceLog } from './issuance-log.ts';
 import { askVoters, inquire } from './polls.ts';
@@ -18,15 +17,16 @@ import { advance, keep, save } from './steps.ts';
 import { coveringSubtrees } from './subtree.ts';
 import { subtreeHash } from './tiles.ts';
 import { emptyHash } from './tree-hash.ts';
+import { countBeyond, hasLostVotes, isBeyondRecall, isFarBehind, leftAt } from './vote-file.ts';
 import { firstVotes, forgetful, remembers } from './votes.ts';
 import { goOnFrom } from './walk.ts';
 
-export interface Keeper {
+export interface LogReplica {
   readonly log: IssuanceLog;
   /** The id of this node. */
   readonly node: string;
   /** Undefined when it works alone. */
-  readonly cluster: Cluster | undefined;
+  readonly cluster: Gossip | undefined;
 }
 
 /**
@@ -34,7 +34,7 @@ export interface Keeper {
  * knows enough to serve, and so to vote. One at a time, since reading may stop the handler: whatever
  * changes in memory changes after the last read.
  */
-export function work(tx: Transaction, keeper: Keeper, isReady: boolean): boolean {
+export function work(tx: Transaction, keeper: LogReplica, isReady: boolean): boolean {
   const { log, cluster, node } = keeper;
   const { monoMs } = tx.now;
   if (log.durable === undefined) begin(tx, keeper);
@@ -52,7 +52,7 @@ export function work(tx: Transaction, keeper: Keeper, isReady: boolean): boolean
 }
 
 /** Of two voters the other one was removed from the cluster. */
-function isLeftAlone({ log, node, cluster }: Keeper): boolean {
+function isLeftAlone({ log, node, cluster }: LogReplica): boolean {
   const { voters } = log.slot!.votes;
   const [other, ...more] = voters.filter((voter) => voter !== node);
   const isOne = voters.length === 2 && more.length === 0;
@@ -60,7 +60,7 @@ function isLeftAlone({ log, node, cluster }: Keeper): boolean {
 }
 
 /** Reads what this node knew before it started. */
-function begin(tx: Transaction, { log, node, cluster }: Keeper): void {
+function begin(tx: Transaction, { log, node, cluster }: LogReplica): void {
   const { id, founder } = log.policy;
   const [votes, checkpoint, known] = [votesKey(id), checkpointKey(id), knownKey(id)];
   tx.need([votes, checkpoint, known]);
@@ -72,7 +72,7 @@ function begin(tx: Transaction, { log, node, cluster }: Keeper): void {
   if (cluster !== undefined) watchSlot(tx, log, cluster);
   log.begin(node, durable, signed as number);
   goOnFrom(tx, log, tx.get(known.kind, known.id)?.fields);
-  const isLost = hasLostVotes(durable, log.policy.besideKey);
+  const isLost = hasLostVotes(durable, log.policy.voteFile);
   if (isLost && cluster === undefined) {
     // Nothing is written: with the newest database and file put back, the log goes on.
     log.begin(node, { ...durable, votes: forgetful(durable.votes) }, log.signed);
@@ -80,7 +80,7 @@ function begin(tx: Transaction, { log, node, cluster }: Keeper): void {
   } else if (isLost) forget(tx, log, node);
   // Who founded it, and alone knows what it holds, was another database.
   else if (cluster === undefined && !durable.votes.voters.includes(node)) standStill(tx, log);
-  else if (isFarBehind(durable, log.policy.besideKey)) save(tx, log, durable);
+  else if (isFarBehind(durable, log.policy.voteFile)) save(tx, log, durable);
 }
 
 /** What was signed since is gone, and nobody can tell what it was. */
@@ -104,8 +104,8 @@ function asVoter(found: DurableVotes, node: string): DurableVotes {
 /** The votes from here on may be lost: this node votes again once all others have told theirs. */
 function forget(tx: Transaction, log: IssuanceLog, node: string): void {
   const durable = log.durable!;
-  const count = countBeyond(durable, log.policy.besideKey);
-  const left = leftAt(durable, log.policy.besideKey);
+  const count = countBeyond(durable, log.policy.voteFile);
+  const left = leftAt(durable, log.policy.voteFile);
   const votes = forgetful(durable.votes);
   keep(tx, log, { ...durable, count, votes, ...(left >= 0 && { left }) });
   log.begin(node, log.durable!, log.signed);
@@ -124,7 +124,7 @@ function forget(tx: Transaction, log: IssuanceLog, node: string): void {
 }
 
 /** Asks for votes on what the log lacks; a voter that has forgotten its votes asks for these. */
-function write(tx: Transaction, { log, node, cluster }: Keeper): void {
+function write(tx: Transaction, { log, node, cluster }: LogReplica): void {
   const { votes, asking } = log.slot!;
   const isVoter = votes.voters.includes(node);
   const isSure = remembers(votes);

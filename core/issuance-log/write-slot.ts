@@ -1,5 +1,5 @@
 // The write slot of the issuance log: who appends, and the votes that make it final. The slot is a
-// lease like others (core/cluster/leases.ts), so it saves work and excludes nobody: two sides of a
+// lease like others (core/lease/leases.ts), so it saves work and excludes nobody: two sides of a
 // partition may both hold it. That the log never forks rests on votes alone (Paxos, once a batch):
 //
 // 1. A holder asks for promises with its ballot, then for acceptance of one batch. The batch is

@@ -7,10 +7,10 @@
 import type { AuditTold } from '../contract/audit-command.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Primitives } from '../contract/primitives.ts';
+import { valueOf } from '../crdt/lattice.ts';
+import type { Record } from '../crdt/record.ts';
 import { toBase64Url } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
-import { valueOf } from '../record/lattice.ts';
-import type { Record } from '../record/record.ts';
 
 export type AuditPage = {
   /** Counts from 0. */

@@ -100,7 +100,7 @@ test('a restored node keeps its lines back until it knows the end of its own cha
   // The backlog survives a crash.
   const { database, facts } = cluster.rig('a');
   cluster.restart('a', { database, facts });
-  cluster.mend();
+  cluster.heal();
   cluster.run(4);
   const events = eventsIn(cluster.rig('b'), 'a').filter((event) => !event.startsWith('gossip'));
   assert.equal(events, ['after the backup', 'ca: took over what was signed for a CA']);

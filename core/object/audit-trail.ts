@@ -6,11 +6,11 @@
 import type { AuditTold } from '../contract/audit-command.ts';
 import { type AuditChain, describe, type Event, type EventDescription } from '../contract/event.ts';
 import { LIMITS } from '../contract/limits.ts';
+import { sameJson } from '../crdt/canonical.ts';
+import { last } from '../crdt/lattice.ts';
+import { nodeOf } from '../crdt/record.ts';
 import { formatTime } from '../lib/time.ts';
-import { sameJson } from '../record/canonical.ts';
-import { last } from '../record/lattice.ts';
-import { nodeOf } from '../record/record.ts';
-import type { Transaction } from '../step/transaction.ts';
+import type { Transaction } from '../runtime/transaction.ts';
 import {
   type AuditPage,
   auditPageIn,
@@ -81,7 +81,9 @@ export function appendLines(
   const all = [...backlog, ...lines];
   const { told: stored = {}, ...start } = head === undefined ? EMPTY_PAGE : auditPageIn(head);
   const put = (id: string, content: AuditPage): void => {
-    tx.put('audit', id, { page: last(tx.get('audit', id)?.fields['page'], tx.stamp(), content) });
+    tx.put('audit', id, {
+      page: last(tx.get('audit', id)?.fields['page'], tx.timestamp(), content),
+    });
   };
   let page: AuditPage = start;
   for (const text of all) {

@@ -2,8 +2,8 @@
 // and ends. Invariant: it follows from the order alone, so that all nodes make the same certificates.
 
 import { graceOf } from '../lib/time.ts';
-import type { Draft } from '../step/transaction.ts';
-import { orderMade } from './records.ts';
+import type { Draft } from '../runtime/transaction.ts';
+import { orderSpec } from './records.ts';
 
 /** What an order says of it, as the client asked for it. */
 export type AutoRenewal = {
@@ -30,7 +30,7 @@ export function overlapMs({ lifetimeMs, adjustMs }: AutoRenewal): number {
 
 /** The period of one of the certificates, counted from 0 (§3.5). */
 export function termOf(order: Draft, index: number): Term {
-  const renewal = orderMade(order).autoRenewal!;
+  const renewal = orderSpec(order).autoRenewal!;
   const { startMs = 0, endMs, lifetimeMs } = renewal;
   const dueMs = firstMsOf(order) + index * lifetimeMs;
   const earlierMs = index === 0 ? graceOf(lifetimeMs) : overlapMs(renewal);
@@ -42,7 +42,7 @@ export function termOf(order: Draft, index: number): Term {
 
 /** Which of the certificates is the one to use: the last that has begun. */
 export function indexAt(order: Draft, nowMs: number): number {
-  const renewal = orderMade(order).autoRenewal!;
+  const renewal = orderSpec(order).autoRenewal!;
   const { endMs, lifetimeMs } = renewal;
   const firstMs = firstMsOf(order);
   const begun = Math.floor((nowMs + overlapMs(renewal) - firstMs) / lifetimeMs);
@@ -55,6 +55,6 @@ export function indexAt(order: Draft, nowMs: number): number {
  * would not do: on two sides of a partition that can be two moments.
  */
 function firstMsOf(order: Draft): number {
-  const { autoRenewal, createdMs } = orderMade(order);
+  const { autoRenewal, createdMs } = orderSpec(order);
   return Math.max(autoRenewal!.startMs ?? 0, Math.floor(createdMs / 1000) * 1000);
 }

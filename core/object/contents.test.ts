@@ -1,9 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { first, last } from '../crdt/lattice.ts';
+import { isLocal, type Record } from '../crdt/record.ts';
+import { deletion } from '../crdt/replica.ts';
 import type { Json } from '../lib/json.ts';
-import { first, last } from '../record/lattice.ts';
-import { isLocal, type Record } from '../record/record.ts';
-import { deletion } from '../replica/replica.ts';
 import { Client } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { faultOf } from './contents.ts';

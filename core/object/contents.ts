@@ -10,9 +10,9 @@ import {
   isWildcard,
   readIdentifier,
 } from '../contract/identifier.ts';
+import { valueOf } from '../crdt/lattice.ts';
+import type { Record } from '../crdt/record.ts';
 import type { Json } from '../lib/json.ts';
-import { valueOf } from '../record/lattice.ts';
-import type { Record } from '../record/record.ts';
 import { isAuditPage } from './audit-page.ts';
 
 type Check = (value: Json | undefined) => boolean;
@@ -23,7 +23,7 @@ const MAX_TEXT = 65_536;
 /** The last millisecond of the year 9999, the last that certificates and RFC 3339 can name. */
 const MAX_TIME_MS = 253_402_300_799_999;
 const ID = /^[\x21-\x7e]{1,200}$/;
-/** As `CertificateFacts.serial` has it: at most 20 octets (RFC 5280 §4.1.2.2). */
+/** As `CertificateFacts.serial` has it: at most 20 bytes (RFC 5280 §4.1.2.2). */
 const SERIAL = /^(?:[0-9a-f]{2}){1,20}$/;
 /** Of a hash over a key, unpadded base64url. */
 const HASH = /^[A-Za-z0-9_-]{1,64}$/;

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LATTICES, MAX_SET_MEMBERS } from '../record/lattice.ts';
+import { LATTICES, MAX_SET_MEMBERS } from '../crdt/lattice.ts';
 import { agreedFingerprint, LISTING_CHARACTERS, REMOVED, relisted } from './eab-listing.ts';
 
 const key = (listed: readonly string[]) => ({ kind: 'eab', id: 'k', fields: { listed } });

@@ -3,8 +3,8 @@
 // file changes for that key, and its highest count is current. An empty fingerprint means "removed".
 // Invariant: a node writes only its own entries, so no concurrent edit can undo a removal.
 
-import { LATTICES, MAX_SET_MEMBERS } from '../record/lattice.ts';
-import type { Draft } from '../step/transaction.ts';
+import { LATTICES, MAX_SET_MEMBERS } from '../crdt/lattice.ts';
+import type { Draft } from '../runtime/transaction.ts';
 
 /** The fingerprint of a key that a node has removed from its file. */
 export const REMOVED = '';

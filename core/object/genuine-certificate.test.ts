@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Record } from '../crdt/record.ts';
 import type { Json } from '../lib/json.ts';
-import type { Record } from '../record/record.ts';
 import { Client } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { EMPTY_PAGE } from '../testing/empty-page.ts';
@@ -35,7 +35,7 @@ function afterLie(
   const fields = { ...record.fields, made: { ...made, value: { ...made.value, ...change } } };
   const number = id(record.id);
   const page = pageOf([['certificate', number, 'c.lies', 1, fields]]);
-  b.submit({ kind: 'asked', exchange: 9, from: 'c', ask: null, push: page });
+  b.submit({ kind: 'sync-request', exchange: 9, from: 'c', ask: null, push: page });
   const errors = b.logs.filter(({ level }) => level === 'error');
   assert.match(errors.at(-1)?.message ?? '', said, JSON.stringify(change));
   assert.equal(b.record('certificate', record.id)?.fields['made'], made);
@@ -73,11 +73,11 @@ test('who is lied to of a certificate before he hears of it shares everything el
   const value = { ...made.value, account: 'somebody-else' };
   const fields = { ...real.fields, made: { ...made, value } };
   const page = pageOf([['certificate', real.id, 'c.lies', 1, fields]]);
-  b.submit({ kind: 'asked', exchange: 9, from: 'c', ask: null, push: page });
+  b.submit({ kind: 'sync-request', exchange: 9, from: 'c', ask: null, push: page });
   cluster.stop('c');
   client.revoke(pem);
   client.certificate(['y.example.com']);
-  cluster.mend();
+  cluster.heal();
   cluster.run(30);
   const other = Client.registered(b);
   other.certificate(['z.example.com']);
@@ -111,7 +111,7 @@ test('the same certificate is taken again', () => {
   const b = cluster.rig('b');
   const before = b.logs.length;
   const page = pageOf([['certificate', record.id, 'c.again', 1, record.fields]]);
-  b.submit({ kind: 'asked', exchange: 9, from: 'c', ask: null, push: page });
+  b.submit({ kind: 'sync-request', exchange: 9, from: 'c', ask: null, push: page });
   assert.equal(
     b.logs.slice(before).filter(({ level }) => level === 'error'),
     [],

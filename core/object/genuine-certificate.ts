@@ -6,10 +6,10 @@
 // CA has signed it: whoever has its key can have it sign anything.
 
 import type { CertificateFacts, Primitives } from '../contract/primitives.ts';
+import { sameJson } from '../crdt/canonical.ts';
+import type { Record } from '../crdt/record.ts';
 import { fromBase64 } from '../lib/bytes.ts';
-import { sameJson } from '../record/canonical.ts';
-import type { Record } from '../record/record.ts';
-import { type CertificateMade, certificateMade } from './records.ts';
+import { type CertificateSpec, certificateSpec } from './records.ts';
 
 /**
  * `certificate.made` when a record that passed `faultOf` is not the certificate that it names;
@@ -21,18 +21,18 @@ export function falseCertificate(
   { readCertificate }: Pick<Primitives, 'readCertificate'>,
 ): 'certificate.made' | undefined {
   if (theirs.kind !== 'certificate' || theirs.fields['made'] === undefined) return undefined;
-  const made = certificateMade(theirs);
-  const ours = held?.fields['made'] === undefined ? undefined : certificateMade(held);
+  const made = certificateSpec(theirs);
+  const ours = held?.fields['made'] === undefined ? undefined : certificateSpec(held);
   if (ours !== undefined && ours.der === made.der && saysTheSame(made, ours)) return undefined;
-  const octets = fromBase64(made.der);
-  const reading = octets && readCertificate(octets);
+  const bytes = fromBase64(made.der);
+  const reading = bytes && readCertificate(bytes);
   const isGenuine =
     reading?.ok === true && reading.value.serial === theirs.id && saysTheSame(made, reading.value);
   return isGenuine ? undefined : 'certificate.made';
 }
 
 /** A node that believed in an early end would let go of a certificate, and of its revocation. */
-function saysTheSame(made: CertificateMade, facts: Omit<CertificateFacts, 'serial'>): boolean {
+function saysTheSame(made: CertificateSpec, facts: Omit<CertificateFacts, 'serial'>): boolean {
   return (
     made.spkiHash === facts.spkiHash &&
     made.notBeforeMs === facts.notBeforeMs &&
@@ -47,7 +47,7 @@ function saysTheSame(made: CertificateMade, facts: Omit<CertificateFacts, 'seria
 export function isDisputed(theirs: Record, held: Record | undefined): boolean {
   if (theirs.kind !== 'certificate' || theirs.fields['made'] === undefined) return false;
   if (held?.fields['made'] === undefined) return false;
-  const { der: _, ...facts } = certificateMade(theirs);
-  const { der: __, ...known } = certificateMade(held);
+  const { der: _, ...facts } = certificateSpec(theirs);
+  const { der: __, ...known } = certificateSpec(held);
   return !sameJson(facts as never, known as never);
 }

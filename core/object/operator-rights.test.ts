@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { OperatorCommand } from '../contract/operator-command.ts';
-import { valueOf } from '../record/lattice.ts';
+import { valueOf } from '../crdt/lattice.ts';
 import { read } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { hashOf } from './operator.ts';
@@ -29,7 +29,7 @@ function merged(sides: readonly (readonly Edit[])[]): Required<Edit> {
       assert.is(read(answer!).status, 200);
     }
   }
-  cluster.mend();
+  cluster.heal();
   cluster.run(4);
   const [a, b] = ['a', 'b'].map((node) => cluster.rig(node).record('operator', 'ci'));
   assert.equal(a!.fields, b!.fields);

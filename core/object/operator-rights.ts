@@ -5,9 +5,9 @@
 // changed it. So if neither part matches `role`, such a node wrote last, and its text counts.
 
 import { isRole, type Role } from '../contract/role.ts';
-import type { Stamp } from '../record/hlc.ts';
-import { type Last, last, valueOf } from '../record/lattice.ts';
-import type { Draft } from '../step/transaction.ts';
+import type { Timestamp } from '../crdt/hlc.ts';
+import { type Last, last, valueOf } from '../crdt/lattice.ts';
+import type { Draft } from '../runtime/transaction.ts';
 
 const PARTS = ['rank', 'cas'] as const;
 type Part = (typeof PARTS)[number];
@@ -27,7 +27,7 @@ export function casOf(operator: Draft): readonly string[] | undefined {
 /** The fields to write for these rights; undefined if the operator already has them. */
 export function rightsFields(
   operator: Draft | undefined,
-  at: Stamp,
+  at: Timestamp,
   role: Role,
   cas: readonly string[] = [],
 ): Draft['fields'] | undefined {

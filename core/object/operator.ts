@@ -1,14 +1,14 @@
 // Operators as they lie in records, with types. A record is known by an id that is drawn for it; names
 // are for people, and two sides of a partition can give one twice.
 // Invariant: reading never changes anything, and no hash of a credential is shown to anybody.
-// Never here: what is done to operators (core/operator).
+// Never here: what is done to operators (core/operators).
 
 import { LIMITS } from '../contract/limits.ts';
+import { isTombstone } from '../crdt/schema.ts';
 import type { JsonObject } from '../lib/json.ts';
-import { isTombstone } from '../record/schema.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { casOf, roleOf } from './operator-rights.ts';
-import { registerMember, rung } from './records.ts';
+import { registerMember, storedStatus } from './records.ts';
 
 /** All that were not deleted, by name. */
 export function operatorsOf(tx: Transaction): readonly Draft[] {
@@ -44,7 +44,7 @@ export function shownOperator(operator: Draft): JsonObject {
     name: operatorName(operator),
     role: roleOf(operator) ?? 'unknown',
     cas: casOf(operator) ?? null,
-    status: rung(operator, 'status'),
+    status: storedStatus(operator, 'status'),
     createdMs: registerMember(operator, 'made', 'atMs') ?? null,
     createdBy: registerMember(operator, 'made', 'by') ?? null,
     hasCertificate: typeof registerMember(operator, 'certificate', 'hash') === 'string',

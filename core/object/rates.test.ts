@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record } from '../record/record.ts';
+import type { Record } from '../crdt/record.ts';
 import { Rates } from './rates.ts';
 
 const HOUR_MS = 3_600_000;

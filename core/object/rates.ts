@@ -9,10 +9,10 @@
 // an hour is left out.
 
 import { mailboxOf } from '../contract/mail-address.ts';
+import { valueOf } from '../crdt/lattice.ts';
+import type { Record } from '../crdt/record.ts';
 import type { Now } from '../lib/time.ts';
-import { valueOf } from '../record/lattice.ts';
-import type { Record } from '../record/record.ts';
-import { authorizationMade, orderMade } from './records.ts';
+import { authorizationSpec, orderSpec } from './records.ts';
 
 /** Counted together: a twelfth of an hour. */
 const SLOT_MS = 300_000;
@@ -80,13 +80,13 @@ function current(counts: readonly Count[], monoMs: number): Count[] {
 /** Old ones come too, when a node was away; by the clock of whoever made them. */
 function keysOf(record: Record, nowMs: number): readonly RateKey[] {
   if (record.kind === 'order') {
-    const { account, identifiers, createdMs, client, renewalOf } = orderMade(record);
+    const { account, identifiers, createdMs, client, renewalOf } = orderSpec(record);
     if (createdMs < nowMs - HOUR_MS || renewalOf !== undefined) return [];
     const names = identifiers.map(({ type, value }): RateKey => `name ${type}:${value}`);
     return [`account ${account}`, ...names, ...(client ? [`client ${client}` as const] : [])];
   }
   if (record.kind === 'authorization') {
-    const { account, identifier, createdMs, alone } = authorizationMade(record);
+    const { account, identifier, createdMs, alone } = authorizationSpec(record);
     if (createdMs < nowMs - HOUR_MS) return [];
     const mails: readonly RateKey[] =
       identifier.type === 'email'

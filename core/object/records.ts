@@ -8,11 +8,11 @@ import type { CertificateTerms } from '../contract/issuance.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Jwk, Primitives } from '../contract/primitives.ts';
 import { CHALLENGE_TYPES, type ChallengeType, type OfferedType } from '../contract/validation.ts';
+import { valueOf } from '../crdt/lattice.ts';
+import type { RecordKey } from '../crdt/record.ts';
 import { toBase64Url } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
-import { valueOf } from '../record/lattice.ts';
-import type { RecordKey } from '../record/record.ts';
-import type { Draft, Transaction } from '../step/transaction.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
 import type { AutoRenewal } from './auto-renewal.ts';
 
 export interface AccountKey {
@@ -21,7 +21,7 @@ export interface AccountKey {
   readonly spkiHash: string;
 }
 
-export interface OrderMade {
+export interface OrderSpec {
   readonly account: string;
   readonly identifiers: readonly Identifier[];
   readonly notBeforeMs?: number;
@@ -46,7 +46,7 @@ export interface OrderMade {
   readonly replaced?: string;
 }
 
-export interface AuthorizationMade {
+export interface AuthorizationSpec {
   readonly account: string;
   /** Without the `*.` of a wildcard. */
   readonly identifier: Identifier;
@@ -64,7 +64,7 @@ export interface AuthorizationMade {
   readonly challenges: readonly OfferedType[];
 }
 
-export interface CertificateMade {
+export interface CertificateSpec {
   readonly ca: string;
   readonly order: string;
   /** The order that is renewed without being asked, of which it is. */
@@ -100,21 +100,21 @@ export function accountKey(account: Draft): AccountKey {
   return valueOf(account.fields['key']) as unknown as AccountKey;
 }
 
-export function orderMade(order: Draft): OrderMade {
-  return valueOf(order.fields['made']) as unknown as OrderMade;
+export function orderSpec(order: Draft): OrderSpec {
+  return valueOf(order.fields['made']) as unknown as OrderSpec;
 }
 
 /** Id of the CA that issues for an order. */
-export function caOf({ ca, issuer, terms }: Pick<OrderMade, 'ca' | 'issuer' | 'terms'>): string {
+export function caOf({ ca, issuer, terms }: Pick<OrderSpec, 'ca' | 'issuer' | 'terms'>): string {
   return terms?.ca ?? issuer ?? ca;
 }
 
-export function authorizationMade(authorization: Draft): AuthorizationMade {
-  return valueOf(authorization.fields['made']) as unknown as AuthorizationMade;
+export function authorizationSpec(authorization: Draft): AuthorizationSpec {
+  return valueOf(authorization.fields['made']) as unknown as AuthorizationSpec;
 }
 
-export function certificateMade(certificate: Draft): CertificateMade {
-  return valueOf(certificate.fields['made']) as unknown as CertificateMade;
+export function certificateSpec(certificate: Draft): CertificateSpec {
+  return valueOf(certificate.fields['made']) as unknown as CertificateSpec;
 }
 
 /**
@@ -127,7 +127,7 @@ export function issuedCertificate(tx: Transaction, serial: string): Draft | unde
 }
 
 /** The rung a status ladder stands on. */
-export function rung(record: Draft, field: string): string {
+export function storedStatus(record: Draft, field: string): string {
   const value = record.fields[field];
   return typeof value === 'string' ? value : '';
 }
@@ -141,43 +141,44 @@ export function registerMember(record: Draft, field: string, member: string): Js
 
 /** RFC 8555 §7.1.6: a pending or valid authorization expires. */
 export function authorizationStatus(authorization: Draft, nowMs: number): AuthorizationStatus {
-  const stored = rung(authorization, 'status') as AuthorizationStatus;
+  const stored = storedStatus(authorization, 'status') as AuthorizationStatus;
   const perishable = stored === 'pending' || stored === 'valid';
   return perishable && authorizationEndMs(authorization) <= nowMs ? 'expired' : stored;
 }
 
 /** When it expires: with what it was proven by, if that ends earlier. */
 export function authorizationEndMs(authorization: Draft): number {
-  const { expiresMs } = authorizationMade(authorization);
+  const { expiresMs } = authorizationSpec(authorization);
   const untilMs = registerMember(authorization, 'validated', 'untilMs');
   return typeof untilMs === 'number' ? Math.min(untilMs, expiresMs) : expiresMs;
 }
 
 export function challengeStatus(authorization: Draft, type: OfferedType): ChallengeStatus {
-  return (rung(authorization, type) || 'pending') as ChallengeStatus;
+  return (storedStatus(authorization, type) || 'pending') as ChallengeStatus;
 }
 
 /** The challenge that is being validated, if any. */
-export function challengeUnderWay(authorization: Draft): ChallengeType | undefined {
-  if (rung(authorization, 'status') !== 'pending') return undefined;
+export function activeChallenge(authorization: Draft): ChallengeType | undefined {
+  if (storedStatus(authorization, 'status') !== 'pending') return undefined;
   return CHALLENGE_TYPES.find((type) => challengeStatus(authorization, type) === 'processing');
 }
 
 /** Whether the mail of an email-reply-00 challenge has yet to be sent. */
 export function isMailing(authorization: Draft): boolean {
   return (
-    rung(authorization, 'status') === 'pending' && rung(authorization, 'mail') === 'processing'
+    storedStatus(authorization, 'status') === 'pending' &&
+    storedStatus(authorization, 'mail') === 'processing'
   );
 }
 
 /** RFC 8555 §7.1.6, computed: `ready` once all authorizations are valid, `invalid` if one failed. */
 export function orderStatus(tx: Look, order: Draft): OrderStatus {
-  const stored = rung(order, 'status') as OrderStatus;
+  const stored = storedStatus(order, 'status') as OrderStatus;
   if (stored === 'valid' || stored === 'invalid' || stored === 'processing') return stored;
-  if (orderMade(order).expiresMs <= tx.now.wallMs) return 'invalid';
+  if (orderSpec(order).expiresMs <= tx.now.wallMs) return 'invalid';
   const statuses = proofsOf(tx, order);
   // Each identifier has its entry; with fewer, "all are valid" would prove nothing.
-  if (statuses.length < Math.max(1, orderMade(order).identifiers.length)) return 'invalid';
+  if (statuses.length < Math.max(1, orderSpec(order).identifiers.length)) return 'invalid';
   if (statuses.every((status) => status === 'valid')) return 'ready';
   return statuses.every((status) => status === 'valid' || status === 'pending')
     ? 'pending'
@@ -189,7 +190,7 @@ export function orderStatus(tx: Look, order: Draft): OrderStatus {
  * that made it; or it has expired and was removed, if the order is that old.
  */
 export function proofsOf(tx: Look, order: Draft): readonly AuthorizationStatus[] {
-  const { authorizations, createdMs } = orderMade(order);
+  const { authorizations, createdMs } = orderSpec(order);
   const { wallMs } = tx.now;
   const missing = createdMs + LIMITS.expiredRetentionMs <= wallMs ? 'expired' : 'pending';
   return authorizationsOf(tx, authorizations).map((authorization) => {
@@ -208,7 +209,7 @@ export function authorizationsOf(tx: Look, ids: readonly string[]): readonly (Dr
  * all names below it: `dns:.example.com`.
  */
 export function nameKey(authorization: Draft): string {
-  const { identifier, wildcard, subdomains } = authorizationMade(authorization);
+  const { identifier, wildcard, subdomains } = authorizationSpec(authorization);
   const before = subdomains ? '.' : wildcard ? '*.' : '';
   return identifierKey({ type: identifier.type, value: before + identifier.value });
 }
@@ -218,21 +219,21 @@ const MAX_ID = 200;
 
 /** Status as everybody sees it: an account whose external account key is another's is revoked. */
 export function accountStatus(tx: Look, account: Draft): AccountStatus {
-  const stored = rung(account, 'status') as AccountStatus;
+  const stored = storedStatus(account, 'status') as AccountStatus;
   return stored !== 'revoked' && hasLostKey(tx, account) ? 'revoked' : stored;
 }
 
 /** Whether the key an account is bound to was used by another account, and earlier. */
 function hasLostKey(tx: Look, account: Draft): boolean {
   if (registerMember(account, 'eab', 'isShared') === true) return false;
-  const binding = bindingOf(tx.primitives, account);
+  const binding = eabKeyOf(tx.primitives, account);
   const record = binding && tx.get(binding.kind, binding.id);
   const user = record && registerMember(record, 'used', 'account');
   return user !== undefined && user !== account.id;
 }
 
 /** The record of the external account key that an account is bound to, if it is bound to one. */
-export function bindingOf(primitives: Look['primitives'], account: Draft): RecordKey | undefined {
+export function eabKeyOf(primitives: Look['primitives'], account: Draft): RecordKey | undefined {
   const kid = registerMember(account, 'eab', 'kid');
   if (typeof kid !== 'string') return undefined;
   return { kind: 'eab', id: externalKeyId(primitives, kid) };

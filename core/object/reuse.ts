@@ -1,13 +1,13 @@
 // Which valid authorizations an account has for a name (RFC 8555 §7.1.4), in memory, so that an
 // order for a new name costs no database read. Beyond a bound the oldest names are remembered in a
-// filter only, which costs a few bits each instead of some 300 octets.
+// filter only, which costs a few bits each instead of some 300 bytes.
 // Invariant: a name that is not found here and that `mayHaveMore` denies has no valid
 // authorization, even after the wall clock has gone back.
 // Never here: deciding whether an authorization is still good.
 
 import { BloomFilter } from '../lib/bloom-filter.ts';
-import type { Draft } from '../step/transaction.ts';
-import { authorizationEndMs, authorizationMade, authorizationStatus, nameKey } from './records.ts';
+import type { Draft } from '../runtime/transaction.ts';
+import { authorizationEndMs, authorizationSpec, authorizationStatus, nameKey } from './records.ts';
 
 interface IndexEntry {
   readonly id: string;
@@ -54,7 +54,7 @@ export class ReusableAuthorizations {
   /** Takes note of an authorization as it was just written or read. */
   write(authorization: Draft, nowMs: number): void {
     this.#prunedAtMs = Math.max(this.#prunedAtMs, nowMs);
-    const { account } = authorizationMade(authorization);
+    const { account } = authorizationSpec(authorization);
     const expiresMs = authorizationEndMs(authorization);
     const key = keyOf(account, nameKey(authorization));
     const before = this.#byName.get(key) ?? [];
@@ -73,7 +73,7 @@ export class ReusableAuthorizations {
   /** Takes note of one of many that were merged at once: nothing makes room for it. */
   pass(authorization: Draft, nowMs: number): void {
     this.#prunedAtMs = Math.max(this.#prunedAtMs, nowMs);
-    const { account } = authorizationMade(authorization);
+    const { account } = authorizationSpec(authorization);
     const expiresMs = authorizationEndMs(authorization);
     const key = keyOf(account, nameKey(authorization));
     if (this.#byName.has(key)) this.write(authorization, nowMs);

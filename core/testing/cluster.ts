@@ -2,15 +2,15 @@
 // Invariant: messages arrive in the order they were sent. Never here: other faults; the simulator
 // has them.
 
-import type { NodeDescriptor } from '../contract/descriptor.ts';
 import type { Input } from '../contract/input.ts';
+import type { NodeDescriptor } from '../gossip/descriptor.ts';
 import type { Json } from '../lib/json.ts';
 import { Rig, type RigOptions } from './rig.ts';
 
-const PAGE = { records: 50, octets: 100_000 };
-const MOST_MESSAGES = 100_000;
+const PAGE = { records: 50, bytes: 100_000 };
+const MAX_MESSAGES = 100_000;
 const STEP_MS = 50;
-const MOST_STEPS = 60;
+const MAX_STEPS = 60;
 
 export class Cluster {
   readonly rigs: Map<string, Rig>;
@@ -86,7 +86,7 @@ export class Cluster {
     this.#apart = [one, other];
   }
 
-  mend(): void {
+  heal(): void {
     this.#sides = new Map();
     this.#apart = [];
   }
@@ -119,7 +119,7 @@ export class Cluster {
   /** Delivers messages, and lets a little time pass, until a request is answered or waits long. */
   #settle(isAnswered: () => boolean): void {
     this.deliver();
-    for (let i = 0; i < MOST_STEPS && !isAnswered(); i++) {
+    for (let i = 0; i < MAX_STEPS && !isAnswered(); i++) {
       for (const rig of this.rigs.values()) rig.advance(STEP_MS);
       this.deliver();
     }
@@ -135,7 +135,7 @@ export class Cluster {
           this.#deliverOne(name, message);
         }
       }
-      if (this.messages > MOST_MESSAGES) throw new Error('the nodes never stop talking');
+      if (this.messages > MAX_MESSAGES) throw new Error('the nodes never stop talking');
     }
   }
 
@@ -146,7 +146,7 @@ export class Cluster {
 
   #deliverOne(from: string, message: Rig['outbox'][number]): void {
     this.messages++;
-    if (message.kind === 'tell') this.#tell(from, message);
+    if (message.kind === 'reply') this.#tell(from, message);
     else {
       const to = message.url.slice(URL_PREFIX.length);
       if (this.drops(from, to, message)) return;
@@ -157,10 +157,10 @@ export class Cluster {
 
   #call(from: string, to: string, message: Message): void {
     const called = this.rig(to);
-    if (message.kind === 'introduce') {
-      called.submit({ kind: 'introduced', url: null, descriptor: descriptorOf(from) });
+    if (message.kind === 'send-handshake') {
+      called.submit({ kind: 'handshake', url: null, descriptor: descriptorOf(from) });
       const { url } = message;
-      this.rig(from).submit({ kind: 'introduced', url, descriptor: descriptorOf(to) });
+      this.rig(from).submit({ kind: 'handshake', url, descriptor: descriptorOf(to) });
       return;
     }
     if (message.kind === 'relay') {
@@ -179,9 +179,9 @@ export class Cluster {
       return;
     }
     const { ask } = message;
-    if (message.kind === 'ask') {
+    if (message.kind === 'send-sync') {
       this.#askers.set(exchange, { from });
-      called.submit({ kind: 'asked', exchange, from, ask, push: message.push });
+      called.submit({ kind: 'sync-request', exchange, from, ask, push: message.push });
     } else {
       const { nonce, request } = message;
       this.#askers.set(exchange, { from, request });
@@ -191,12 +191,12 @@ export class Cluster {
     if (/removed/.test(called.node.unready ?? '')) this.rig(from).submit(failureOf(message));
   }
 
-  #tell(from: string, { exchange, page }: Extract<Rig['outbox'][number], { kind: 'tell' }>): void {
+  #tell(from: string, { exchange, page }: Extract<Rig['outbox'][number], { kind: 'reply' }>): void {
     const asker = this.#askers.get(exchange)!;
     const { request, question } = asker;
     const rig = this.rigs.get(asker.from);
     if (question !== undefined) rig?.submit({ kind: 'polled', from, question, answer: page });
-    else if (request === undefined) rig?.submit({ kind: 'told', from, page });
+    else if (request === undefined) rig?.submit({ kind: 'sync-response', from, page });
     else rig?.submit({ kind: 'redeemed', request, from, answer: page });
   }
 
@@ -217,13 +217,14 @@ export class Cluster {
   }
 }
 
-type Message = Exclude<Rig['outbox'][number], { kind: 'tell' }>;
+type Message = Exclude<Rig['outbox'][number], { kind: 'reply' }>;
 
 /** What the core hears of a call that reaches nobody. */
 function failureOf(message: Message): Input {
   const reason = 'nobody answers';
-  if (message.kind === 'introduce') return { kind: 'unintroduced', url: message.url, reason };
-  if (message.kind === 'ask') return { kind: 'unreachable', peer: message.peer, reason };
+  if (message.kind === 'send-handshake')
+    return { kind: 'handshake-failed', url: message.url, reason };
+  if (message.kind === 'send-sync') return { kind: 'unreachable', peer: message.peer, reason };
   if (message.kind === 'poll') {
     return { kind: 'unpolled', peer: message.peer, question: message.question, why: 'not taken' };
   }

@@ -1,27 +1,27 @@
 // A page and an ask that say nothing, as they travel: tests of liars put their lies into them.
 
+import { encodeDelta, encodeRequest } from '../crdt/delta.ts';
 import type { Json } from '../lib/json.ts';
-import { askToJson, pageToJson } from '../replica/page.ts';
 
-export const EMPTY_PAGE: { readonly [member: string]: Json } = pageToJson({
+export const EMPTY_PAGE: { readonly [member: string]: Json } = encodeDelta({
   base: new Map(),
   chain: '',
   since: null,
   known: null,
   records: [],
-  floor: new Map(),
+  gcWatermark: new Map(),
   next: null,
   complete: null,
-  listing: null,
+  scan: null,
   clockMs: 0,
   isEstablished: true,
 }) as { readonly [member: string]: Json };
 
-export const EMPTY_ASK: { readonly [member: string]: Json } = askToJson({
+export const EMPTY_ASK: { readonly [member: string]: Json } = encodeRequest({
   origin: null,
   vector: new Map(),
   cursor: null,
   chain: '',
-  listing: null,
+  scan: null,
   clockMs: 0,
 }) as { readonly [member: string]: Json };

@@ -1,9 +1,9 @@
 // A `node` record as a member writes it.
 
-import type { NodeDescriptor } from '../contract/descriptor.ts';
+import { last } from '../crdt/lattice.ts';
+import type { Record } from '../crdt/record.ts';
+import type { NodeDescriptor } from '../gossip/descriptor.ts';
 import type { Json } from '../lib/json.ts';
-import { last } from '../record/lattice.ts';
-import type { Record } from '../record/record.ts';
 
 export function nodeRecord(descriptor: NodeDescriptor, status = 'member'): Record {
   const register = last(undefined, '000000000001-0000-liar', { ...descriptor });

@@ -4,8 +4,6 @@
 
 import { createPrimitives } from '../../io/crypto/primitives.ts';
 import { readAttestation } from '../../io/validate/device-attest-01.ts';
-import type { GossipOptions } from '../cluster/cluster.ts';
-import { issuerOf } from '../contract/descriptor.ts';
 import type { Effect, RangeQuery, WebResponse } from '../contract/effect.ts';
 import { type Identifier, readIdentifier } from '../contract/identifier.ts';
 import type { Command, Input, Via, WebRequest } from '../contract/input.ts';
@@ -13,16 +11,18 @@ import type { IssueAnswer, IssueRequest, IssueResult } from '../contract/issuanc
 import type { Policy } from '../contract/policy.ts';
 import type { CertificateFacts, Primitives } from '../contract/primitives.ts';
 import type { ValidationRequest, ValidationResult } from '../contract/validation.ts';
+import { columnsOf, meets, type Selection } from '../crdt/columns.ts';
+import { changedMetadata, replicaFrom } from '../crdt/metadata.ts';
+import { keyText, type Record } from '../crdt/record.ts';
+import { emptyReplica, type ReplicaState } from '../crdt/replica.ts';
+import { refuseRecord } from '../crdt/schema.ts';
+import { issuerOf } from '../gossip/descriptor.ts';
+import type { GossipOptions } from '../gossip/gossip.ts';
 import { fromBase64Url, fromUtf8, toBase64, toBase64Url, toHex, toUtf8 } from '../lib/bytes.ts';
 import type { Reading } from '../lib/json.ts';
 import { DAY_MS, type Now } from '../lib/time.ts';
 import { Node, type NodeOptions } from '../node.ts';
 import { faultOf } from '../object/contents.ts';
-import { columnsOf, meets, type Selection } from '../record/columns.ts';
-import { keyText, type Record } from '../record/record.ts';
-import { refuseRecord } from '../record/schema.ts';
-import { changedFacts, replicaFrom } from '../replica/facts.ts';
-import { emptyReplica, type ReplicaState } from '../replica/replica.ts';
 
 export const BASE_URL = 'https://ca.test';
 
@@ -131,10 +131,10 @@ export class Rig {
   /** Messages to peers, in order; a test takes them out. */
   readonly outbox: Extract<
     Effect,
-    { kind: 'ask' | 'tell' | 'introduce' | 'relay' | 'redeem' | 'poll' }
+    { kind: 'send-sync' | 'reply' | 'send-handshake' | 'relay' | 'redeem' | 'poll' }
   >[] = [];
   /** The file beside the key of the issuance log. */
-  besideKey: string | undefined;
+  voteFile: string | undefined;
   /** SQL reads a real database would have done. */
   loads = 0;
   /** Writes it would have done. */
@@ -186,7 +186,7 @@ export class Rig {
     if (known !== undefined && 'origin' in known) return known;
     const seqs = [...(options.database ?? new Map()).values()].map(({ dot }) => dot.seq);
     const fresh = { ...emptyReplica(`${node}.1`, 'boot'), seq: Math.max(0, ...seqs) };
-    for (const [name, value] of changedFacts(undefined, fresh)) this.facts.set(name, value!);
+    for (const [name, value] of changedMetadata(undefined, fresh)) this.facts.set(name, value!);
     return fresh;
   }
 
@@ -215,7 +215,7 @@ export class Rig {
   /** Carries out a command of an operator; undefined while it waits. */
   administer(command: Command): WebResponse | undefined {
     const id = ++this.#requests;
-    this.submit({ kind: 'administer', request: id, command });
+    this.submit({ kind: 'command', request: id, command });
     if (!this.#responses.has(id)) this.settle(() => this.#responses.has(id));
     return this.#responses.get(id);
   }
@@ -268,10 +268,10 @@ export class Rig {
         this.persists++;
         for (const record of effect.records) requireSound(record);
         for (const record of effect.records) this.database.set(keyText(record), record);
-        this.besideKey = effect.besideKey ?? this.besideKey;
+        this.voteFile = effect.sidecar ?? this.voteFile;
         for (const record of effect.local ?? []) this.database.set(keyText(record), record);
         for (const key of effect.forget) this.database.delete(keyText(key));
-        for (const [name, value] of effect.facts) {
+        for (const [name, value] of effect.metadata) {
           if (value === null) this.facts.delete(name);
           else this.facts.set(name, value);
         }
@@ -314,9 +314,9 @@ export class Rig {
       case 'log':
         this.logs.push(effect);
         return undefined;
-      case 'ask':
-      case 'tell':
-      case 'introduce':
+      case 'send-sync':
+      case 'reply':
+      case 'send-handshake':
       case 'relay':
       case 'redeem':
       case 'poll':

@@ -42,12 +42,12 @@ test('RFC 8288 §3: every link is a header of its own', () => {
   ]);
 });
 
-test('objects become JSON, text and octets stay what they are', () => {
+test('objects become JSON, text and bytes stay what they are', () => {
   const json = renderAnswer(POLICY, { status: 200, body: { a: [1] } }, FRAMING);
   assert.equal([json.body, header(json, 'Content-Type')], ['{"a":[1]}', ['application/json']]);
   const body = Uint8Array.of(1, 2);
-  const octets = renderAnswer(POLICY, { status: 200, body, contentType: 'a/b' }, FRAMING);
-  assert.equal([octets.body, header(octets, 'Content-Type')], [body, ['a/b']]);
+  const bytes = renderAnswer(POLICY, { status: 200, body, contentType: 'a/b' }, FRAMING);
+  assert.equal([bytes.body, header(bytes, 'Content-Type')], [body, ['a/b']]);
   const empty = renderAnswer(POLICY, { status: 204 }, FRAMING);
   assert.equal([empty.body, header(empty, 'Content-Type')], ['', []]);
 });

@@ -5,8 +5,8 @@
 import type { WebResponse } from '../contract/effect.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Policy } from '../contract/policy.ts';
+import type { RecordKey } from '../crdt/record.ts';
 import type { Json } from '../lib/json.ts';
-import type { RecordKey } from '../record/record.ts';
 import { type Problem, problem, problemDocument } from './problem.ts';
 
 export interface Answer {

@@ -12,7 +12,7 @@ export interface SignatureAlgorithm {
   readonly variant?: string;
   /** Hash that is signed, where the scheme takes one as a parameter. */
   readonly hash?: 'sha256' | 'sha384' | 'sha512';
-  /** Octets of every signature; an RSA signature is as long as the modulus. */
+  /** Bytes of every signature; an RSA signature is as long as the modulus. */
   readonly signatureLength?: number;
 }
 

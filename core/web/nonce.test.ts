@@ -28,9 +28,9 @@ function spend(nonces: NonceBook, nonce: string): void {
 }
 
 test('a book of a wrong make is a bug of ours', () => {
-  assert.throws(() => book({}, 63), /whole octets/);
-  assert.throws(() => book({ issuer: new Uint8Array(7) }), /8 octets/);
-  assert.throws(() => book({ boot: new Uint8Array(8) }), /4 octets/);
+  assert.throws(() => book({}, 63), /whole bytes/);
+  assert.throws(() => book({ issuer: new Uint8Array(7) }), /8 bytes/);
+  assert.throws(() => book({ boot: new Uint8Array(8) }), /4 bytes/);
 });
 
 test('RFC 8555 §6.5: what is no nonce of ours is refused', () => {
@@ -44,10 +44,10 @@ test('RFC 8555 §6.5: what is no nonce of ours is refused', () => {
 
 test('a nonce with any one bit turned is refused', () => {
   const nonces = book();
-  const octets = fromBase64Url(nonces.issue(0, 0))!;
-  for (let bit = 0; bit < octets.length * 8; bit++) {
-    const turned = Uint8Array.from(octets, (octet, i) => {
-      return i === bit >> 3 ? octet ^ (1 << (bit & 7)) : octet;
+  const bytes = fromBase64Url(nonces.issue(0, 0))!;
+  for (let bit = 0; bit < bytes.length * 8; bit++) {
+    const turned = Uint8Array.from(bytes, (byte, i) => {
+      return i === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte;
     });
     refused(nonces, toBase64Url(turned), /not issued by this server/);
   }

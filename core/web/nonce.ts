@@ -8,7 +8,7 @@ import type { Primitives } from '../contract/primitives.ts';
 import { assert } from '../lib/assert.ts';
 import { equalBytes, fromBase64Url, toBase64Url, toHex } from '../lib/bytes.ts';
 
-/** Octets of the parts, in order; 45 octets make 60 characters. */
+/** Octets of the parts, in order; 45 bytes make 60 characters. */
 const ISSUER = 8;
 const BOOT = 4;
 const COUNTER = 6;
@@ -18,9 +18,9 @@ const BODY = ISSUER + BOOT + COUNTER + POSITION + SECONDS;
 const MAC = 16;
 
 export interface NonceIdentity {
-  /** 8 octets that name the node. */
+  /** 8 bytes that name the node. */
   readonly issuer: Uint8Array;
-  /** 4 octets drawn at every start: what was spent before it is forgotten. */
+  /** 4 bytes drawn at every start: what was spent before it is forgotten. */
   readonly boot: Uint8Array;
   /** MAC key, the same on every node of a cluster. */
   readonly key: Uint8Array;
@@ -47,9 +47,9 @@ export class NonceBook {
   #genuine: { readonly nonce: string; readonly body: Uint8Array } | undefined;
 
   constructor(identity: NonceIdentity, primitives: Primitives, window: number, lifetimeMs: number) {
-    assert(window % 8 === 0, 'the window is whole octets');
-    assert(identity.issuer.length === ISSUER, 'an issuer has 8 octets');
-    assert(identity.boot.length === BOOT, 'a boot has 4 octets');
+    assert(window % 8 === 0, 'the window is whole bytes');
+    assert(identity.issuer.length === ISSUER, 'an issuer has 8 bytes');
+    assert(identity.boot.length === BOOT, 'a boot has 4 bytes');
     this.#identity = identity;
     this.#primitives = primitives;
     this.#window = window;

@@ -5,7 +5,7 @@
 import type { Relayed } from '../contract/effect.ts';
 import type { Identifier } from '../contract/identifier.ts';
 import type { Json } from '../lib/json.ts';
-import type { Circle } from '../step/transaction.ts';
+import type { Coverage } from '../runtime/transaction.ts';
 
 const URN = 'urn:ietf:params:acme:error:';
 
@@ -54,7 +54,7 @@ export interface ProblemExtras {
   readonly algorithms?: readonly string[];
   readonly subproblems?: readonly Subproblem[];
   /** The members that may know better, and have to answer before it is said; see `circleOf`. */
-  readonly asks?: Circle | 'nobody';
+  readonly asks?: Coverage | 'nobody';
   /** Only the maker of the object can tell. */
   readonly isForMaker?: boolean;
 }
@@ -87,7 +87,7 @@ export class Problem extends Error {
 }
 
 /** Who is asked before a refusal. Unless it says so itself: whatever is unknown is `STALE`. */
-export function circleOf({ type, status, extras }: Problem): Circle | 'nobody' {
+export function coverageOf({ type, status, extras }: Problem): Coverage | 'nobody' {
   const isUnknown = type === 'accountDoesNotExist' || type === 'orderNotReady' || status === 404;
   return extras.asks ?? (isUnknown ? 'just gone' : 'nobody');
 }

@@ -25,8 +25,8 @@ const ORI_KEM = objectIdentifier('1.2.840.113549.1.9.16.13.3');
 const HKDF_SHA256 = sequence(objectIdentifier('1.2.840.113549.1.9.16.3.28'));
 const DATA = objectIdentifier('1.2.840.113549.1.7.1');
 const VERSION_0 = integer(0);
-const NONCE_OCTETS = 12;
-const TAG_OCTETS = 16;
+const NONCE_BYTES = 12;
+const TAG_BYTES = 16;
 /** RFC 3394 §2.2.3.1. */
 const WRAP_IV = Buffer.from('a6a6a6a6a6a6a6a6', 'hex');
 
@@ -53,11 +53,11 @@ interface Parts {
 /** The AuthEnvelopedData (without ContentInfo), DER. */
 export function envelop(suite: KemSuite, to: KemRecipient, content: Uint8Array): Uint8Array {
   const { cipherText, sharedSecret } = suite.kem.encapsulate(to.publicKey);
-  const contentKey = randomBytes(suite.keyOctets);
+  const contentKey = randomBytes(suite.keyBytes);
   const wrap = createCipheriv(suite.wrapCipher, keyEncryptionKey(suite, sharedSecret), WRAP_IV);
-  const nonce = randomBytes(NONCE_OCTETS);
+  const nonce = randomBytes(NONCE_BYTES);
   const cipher = createCipheriv(suite.contentCipher, contentKey, nonce, {
-    authTagLength: TAG_OCTETS,
+    authTagLength: TAG_BYTES,
   });
   const ciphertext = cipher.update(content);
   cipher.final();
@@ -78,7 +78,7 @@ export function openEnvelope(
   der: Uint8Array,
 ): Uint8Array {
   const parts = read(der);
-  if (parts.kemCiphertext.length !== suite.ciphertextOctets) throw new Error('kemct: length');
+  if (parts.kemCiphertext.length !== suite.ciphertextBytes) throw new Error('kemct: length');
   if (!equalBytes(build(suite, parts), der)) throw new Error('not the canonical encoding');
   const key = keys.find(({ keyId }) => equalBytes(keyId, parts.keyId));
   if (key === undefined) throw new Error('encrypted for a different KEM key');
@@ -87,7 +87,7 @@ export function openEnvelope(
   const unwrap = createDecipheriv(suite.wrapCipher, kek, WRAP_IV);
   const contentKey = Buffer.concat([unwrap.update(parts.wrappedKey), unwrap.final()]);
   const decipher = createDecipheriv(suite.contentCipher, contentKey, parts.nonce, {
-    authTagLength: TAG_OCTETS,
+    authTagLength: TAG_BYTES,
   });
   decipher.setAuthTag(parts.tag);
   const content = decipher.update(parts.ciphertext);
@@ -97,13 +97,13 @@ export function openEnvelope(
 
 /** CMSORIforKEMOtherInfo (RFC 9629 §5): what the KDF is told beside the secret. */
 export function kemOtherInfo(suite: KemSuite): Uint8Array {
-  return sequence(sequence(objectIdentifier(suite.wrapOid)), integer(suite.keyOctets));
+  return sequence(sequence(objectIdentifier(suite.wrapOid)), integer(suite.keyBytes));
 }
 
 /** HKDF without salt (RFC 8619 §2, RFC 9936 §2.2.1). */
 export function keyEncryptionKey(suite: KemSuite, sharedSecret: Uint8Array): Uint8Array {
   const info = kemOtherInfo(suite);
-  return new Uint8Array(hkdfSync('sha256', sharedSecret, '', info, suite.keyOctets));
+  return new Uint8Array(hkdfSync('sha256', sharedSecret, '', info, suite.keyBytes));
 }
 
 function build(suite: KemSuite, parts: Parts): Uint8Array {
@@ -113,11 +113,11 @@ function build(suite: KemSuite, parts: Parts): Uint8Array {
     sequence(objectIdentifier(suite.kemOid)),
     octetString(parts.kemCiphertext),
     HKDF_SHA256,
-    integer(suite.keyOctets),
+    integer(suite.keyBytes),
     sequence(objectIdentifier(suite.wrapOid)),
     octetString(parts.wrappedKey),
   );
-  const gcm = sequence(octetString(parts.nonce), integer(TAG_OCTETS));
+  const gcm = sequence(octetString(parts.nonce), integer(TAG_BYTES));
   return sequence(
     VERSION_0,
     setOf(encode(contextTag(4, 'constructed'), ORI_KEM, recipient)),

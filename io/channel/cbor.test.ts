@@ -1,12 +1,12 @@
 import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { isWellFormed, sameJson } from '../../core/crdt/canonical.ts';
 import { fromHex, toHex } from '../../core/lib/bytes.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { isWellFormed, sameJson } from '../../core/record/canonical.ts';
 import { decode, encode } from './cbor.ts';
 
-const BOUNDS = { octets: 100_000, depth: 20, values: 10_000 };
+const BOUNDS = { bytes: 100_000, depth: 20, values: 10_000 };
 const number = fc.oneof(
   fc.maxSafeInteger(),
   fc.nat(300),
@@ -100,10 +100,10 @@ test('RFC 8949 §4.2: what is not the one encoding of a value is refused', () =>
 
 test('what is beyond the bounds is refused before room is made for it', () => {
   const octets = encode([[[1]]]);
-  assert.is(decode(octets, { ...BOUNDS, octets: octets.length - 1 }), undefined);
+  assert.is(decode(octets, { ...BOUNDS, bytes: octets.length - 1 }), undefined);
   assert.is(decode(octets, { ...BOUNDS, depth: 2 }), undefined);
   assert.is(decode(octets, { ...BOUNDS, values: 3 }), undefined);
-  assert.equal(decode(octets, { octets: octets.length, depth: 3, values: 4 }), [[[1]]]);
+  assert.equal(decode(octets, { bytes: octets.length, depth: 3, values: 4 }), [[[1]]]);
   assert.is(decode(fromHex('9b001fffffffffffff')!, BOUNDS), undefined);
   assert.is(decode(fromHex('bb000fffffffffffff')!, BOUNDS), undefined);
   assert.is(decode(new Uint8Array(50_000).fill(0x81), { ...BOUNDS, depth: 1e6 }), undefined);
@@ -120,7 +120,7 @@ test('every value reads back, and has one encoding whatever the order of its mem
   fc.assert(
     fc.property(json, (value) => {
       const octets = encode(value);
-      const back = decode(octets, { octets: 1e6, depth: 20, values: 1e6 });
+      const back = decode(octets, { bytes: 1e6, depth: 20, values: 1e6 });
       assert.ok(back !== undefined && sameJson(back, value));
       assert.equal(encode(back!), octets);
     }),

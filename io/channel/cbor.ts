@@ -9,10 +9,10 @@ import type { Json } from '../../core/lib/json.ts';
 
 /** Bounds on what a peer may send. */
 export interface DecodeBounds {
-  readonly octets: number;
+  readonly bytes: number;
   /** Values inside values. */
   readonly depth: number;
-  /** Values altogether: a few octets can stand for many objects. */
+  /** Values altogether: a few bytes can stand for many objects. */
   readonly values: number;
 }
 
@@ -34,15 +34,15 @@ const TWO_32 = 2 ** 32;
 export function encode(json: Json): Uint8Array {
   const writer = new Writer();
   writer.value(json);
-  return writer.octets();
+  return writer.bytes();
 }
 
 /**
  * The value of an encoding, or undefined when it is not the one encoding of any value in bounds.
  */
-export function decode(octets: Uint8Array, bounds: DecodeBounds): Json | undefined {
-  if (octets.length > bounds.octets) return undefined;
-  const reader = new Reader(octets, bounds.values);
+export function decode(bytes: Uint8Array, bounds: DecodeBounds): Json | undefined {
+  if (bytes.length > bounds.bytes) return undefined;
+  const reader = new Reader(bytes, bounds.values);
   try {
     const json = reader.value(Math.min(bounds.depth, MAX_DEPTH));
     return reader.isAtEnd ? json : undefined;
@@ -60,13 +60,13 @@ class Writer {
   #view = new DataView(this.#buffer.buffer);
   #length = 0;
 
-  octets(): Uint8Array {
+  bytes(): Uint8Array {
     return this.#buffer.slice(0, this.#length);
   }
 
   value(json: Json): void {
-    if (json === null) this.#octet(NULL);
-    else if (typeof json === 'boolean') this.#octet(json ? TRUE : FALSE);
+    if (json === null) this.#byte(NULL);
+    else if (typeof json === 'boolean') this.#byte(json ? TRUE : FALSE);
     else if (typeof json === 'number') this.#number(json);
     else if (typeof json === 'string') this.#text(json);
     else if (Array.isArray(json)) {
@@ -75,15 +75,15 @@ class Writer {
     } else this.#map(json as { readonly [member: string]: Json });
   }
 
-  /** §4.2.1: keys in bytewise order of their encodings, which is by length, then by octets. */
+  /** §4.2.1: keys in bytewise order of their encodings, which is by length, then by bytes. */
   #map(object: { readonly [member: string]: Json }): void {
     const names = Object.keys(object);
     this.#head(MAP, names.length);
-    const keys = names.map((name) => ({ name, octets: toUtf8(name) }));
-    keys.sort((a, b) => compareKeys(a.octets, b.octets));
-    for (const { name, octets } of keys) {
-      this.#head(TEXT, octets.length);
-      this.#append(octets);
+    const keys = names.map((name) => ({ name, bytes: toUtf8(name) }));
+    keys.sort((a, b) => compareKeys(a.bytes, b.bytes));
+    for (const { name, bytes } of keys) {
+      this.#head(TEXT, bytes.length);
+      this.#append(bytes);
       this.value(object[name]!);
     }
   }
@@ -94,7 +94,7 @@ class Writer {
       else this.#head(UNSIGNED, number);
       return;
     }
-    this.#octet(FLOAT64);
+    this.#byte(FLOAT64);
     this.#room(8);
     this.#view.setFloat64(this.#length, number);
     this.#length += 8;
@@ -102,9 +102,9 @@ class Writer {
 
   #text(text: string): void {
     if (this.#ascii(text)) return;
-    const octets = toUtf8(text);
-    this.#head(TEXT, octets.length);
-    this.#append(octets);
+    const bytes = toUtf8(text);
+    this.#head(TEXT, bytes.length);
+    this.#append(bytes);
   }
 
   /** Most text is ASCII, and written without a detour. */
@@ -120,40 +120,40 @@ class Writer {
   #head(major: number, argument: number): void {
     this.#room(9);
     const type = major << 5;
-    if (argument < 24) this.#octet(type | argument);
+    if (argument < 24) this.#byte(type | argument);
     else if (argument < 0x100) {
-      this.#octet(type | 24);
-      this.#octet(argument);
+      this.#byte(type | 24);
+      this.#byte(argument);
     } else if (argument < 0x10000) {
-      this.#octet(type | 25);
+      this.#byte(type | 25);
       this.#view.setUint16(this.#length, argument);
       this.#length += 2;
     } else if (argument < TWO_32) {
-      this.#octet(type | 26);
+      this.#byte(type | 26);
       this.#view.setUint32(this.#length, argument);
       this.#length += 4;
     } else {
-      this.#octet(type | 27);
+      this.#byte(type | 27);
       this.#view.setUint32(this.#length, Math.floor(argument / TWO_32));
       this.#view.setUint32(this.#length + 4, argument % TWO_32);
       this.#length += 8;
     }
   }
 
-  #append(octets: Uint8Array): void {
-    this.#room(octets.length);
-    this.#buffer.set(octets, this.#length);
-    this.#length += octets.length;
+  #append(bytes: Uint8Array): void {
+    this.#room(bytes.length);
+    this.#buffer.set(bytes, this.#length);
+    this.#length += bytes.length;
   }
 
-  #octet(octet: number): void {
+  #byte(byte: number): void {
     this.#room(1);
-    this.#buffer[this.#length++] = octet;
+    this.#buffer[this.#length++] = byte;
   }
 
-  #room(octets: number): void {
-    if (this.#length + octets <= this.#buffer.length) return;
-    const larger = new Uint8Array(2 * (this.#length + octets));
+  #room(bytes: number): void {
+    if (this.#length + bytes <= this.#buffer.length) return;
+    const larger = new Uint8Array(2 * (this.#length + bytes));
     larger.set(this.#buffer.subarray(0, this.#length));
     this.#buffer = larger;
     this.#view = new DataView(larger.buffer);
@@ -161,24 +161,24 @@ class Writer {
 }
 
 class Reader {
-  readonly #octets: Uint8Array;
+  readonly #bytes: Uint8Array;
   readonly #view: DataView;
   #at = 0;
   #valuesLeft: number;
 
-  constructor(octets: Uint8Array, values: number) {
-    this.#octets = octets;
-    this.#view = new DataView(octets.buffer, octets.byteOffset, octets.byteLength);
+  constructor(bytes: Uint8Array, values: number) {
+    this.#bytes = bytes;
+    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     this.#valuesLeft = values;
   }
 
   get isAtEnd(): boolean {
-    return this.#at === this.#octets.length;
+    return this.#at === this.#bytes.length;
   }
 
   value(depth: number): Json {
     if (this.#valuesLeft-- <= 0) throw new Refusal();
-    const initial = this.#octet();
+    const initial = this.#byte();
     if (initial === NULL) return null;
     if (initial === TRUE || initial === FALSE) return initial === TRUE;
     if (initial === FLOAT64) return this.#float();
@@ -211,14 +211,14 @@ class Reader {
     const entries: [string, Json][] = [];
     let previous: Uint8Array | undefined;
     for (let i = 0; i < length; i++) {
-      const initial = this.#octet();
+      const initial = this.#byte();
       if (initial >> 5 !== TEXT) throw new Refusal();
       const size = this.#argument(initial & 31);
       const from = this.#at;
       const name = this.#text(size);
-      const octets = this.#octets.subarray(from, from + size);
-      if (previous !== undefined && compareKeys(previous, octets) >= 0) throw new Refusal();
-      previous = octets;
+      const bytes = this.#bytes.subarray(from, from + size);
+      if (previous !== undefined && compareKeys(previous, bytes) >= 0) throw new Refusal();
+      previous = bytes;
       entries.push([name, this.value(depth - 1)]);
     }
     return Object.fromEntries(entries);
@@ -226,16 +226,16 @@ class Reader {
 
   /** Refuses a container that cannot fit in what is left, before anything is made for it. */
   #expect(values: number, depth: number): void {
-    const isTooMuch = values > this.#octets.length - this.#at || values > this.#valuesLeft;
+    const isTooMuch = values > this.#bytes.length - this.#at || values > this.#valuesLeft;
     if (isTooMuch || depth <= 0) throw new Refusal();
   }
 
   #text(size: number): string {
     const end = this.#at + size;
-    if (end > this.#octets.length) throw new Refusal();
-    const octets = this.#octets.subarray(this.#at, end);
+    if (end > this.#bytes.length) throw new Refusal();
+    const bytes = this.#bytes.subarray(this.#at, end);
     this.#at = end;
-    const text = fromUtf8(octets);
+    const text = fromUtf8(bytes);
     if (text === undefined) throw new Refusal();
     return text;
   }
@@ -262,23 +262,23 @@ class Reader {
     const size = 1 << (info - 24);
     this.#need(size);
     let argument = 0;
-    for (let i = 0; i < size; i++) argument = argument * 256 + this.#octet();
+    for (let i = 0; i < size; i++) argument = argument * 256 + this.#byte();
     const least = info === 24 ? 24 : 2 ** (4 * size);
     if (argument < least || argument > Number.MAX_SAFE_INTEGER) throw new Refusal();
     return argument;
   }
 
-  #octet(): number {
+  #byte(): number {
     this.#need(1);
-    return this.#octets[this.#at++]!;
+    return this.#bytes[this.#at++]!;
   }
 
-  #need(octets: number): void {
-    if (this.#at + octets > this.#octets.length) throw new Refusal();
+  #need(bytes: number): void {
+    if (this.#at + bytes > this.#bytes.length) throw new Refusal();
   }
 }
 
-/** Text keys in the order of their encodings: the shorter first, then octet by octet. */
+/** Text keys in the order of their encodings: the shorter first, then byte by byte. */
 function compareKeys(a: Uint8Array, b: Uint8Array): number {
   if (a.length !== b.length) return a.length - b.length;
   for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return a[i]! - b[i]!;

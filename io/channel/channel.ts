@@ -3,7 +3,7 @@
 // Invariant: what an `open…` or `conclude…` method returns is authentic, meant for us, fresh, said
 // once, and, if it answers, answers just that request; everything else is a ChannelRefusal.
 
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { NodeKeys } from '../identity/node-keys.ts';
 import type { Content } from './content.ts';
@@ -20,24 +20,24 @@ export const FAST_TYPE = 'application/octet-stream';
 export const INTRODUCTION_TYPE = 'application/json';
 
 /** Largest body of a fast call and of its answer. */
-export const FAST_OCTETS: number = 2 * 1024 * 1024;
+export const FAST_BYTES: number = 2 * 1024 * 1024;
 
 export interface ChannelLimits {
   /** How far ahead of our clock a message's issue time may be, ms. */
   readonly skewToleranceMs: number;
   /** How far behind our clock it may be, ms; the tolerance when that is less. */
   readonly maxAgeMs: number;
-  /** Largest body, octets. The HTTP side bounds bodies by it as well. */
-  readonly sealedOctets: number;
-  /** Largest content, octets, after it was decompressed. */
-  readonly inflatedOctets: number;
+  /** Largest body, bytes. The HTTP side bounds bodies by it as well. */
+  readonly sealedBytes: number;
+  /** Largest content, bytes, after it was decompressed. */
+  readonly inflatedBytes: number;
 }
 
 export interface ChannelOptions {
   readonly keys: NodeKeys;
-  /** 32 octets, the same on every node of the cluster: `deriveSecret(CLUSTER_SECRET_LABEL)`. */
+  /** 32 bytes, the same on every node of the cluster: `deriveSecret(CLUSTER_SECRET_LABEL)`. */
   readonly clusterSecret: Uint8Array;
-  /** Names this start, unpredictably: 16 random octets, base64url. Drawn here when left out. */
+  /** Names this start, unpredictably: 16 random bytes, base64url. Drawn here when left out. */
   readonly boot?: string;
   /** Wall clock, Unix ms. */
   readonly nowMs: () => number;
@@ -94,9 +94,9 @@ export interface Forged {
 export interface ChannelStats {
   readonly sealed: number;
   readonly opened: number;
-  /** Octets of bodies made and of bodies taken. */
-  readonly octetsOut: number;
-  readonly octetsIn: number;
+  /** Bytes of bodies made and of bodies taken. */
+  readonly bytesOut: number;
+  readonly bytesIn: number;
   /** Per reason, what was refused; also what was not sent. */
   readonly refused: { readonly [name in RefusalName]: number };
 }

@@ -26,8 +26,8 @@ import { readSigned, signContent, verifySigned } from './signed-data.ts';
 const ML_KEM_512: KemSuite = {
   kem: ml_kem512,
   kemOid: '2.16.840.1.101.3.4.4.1',
-  ciphertextOctets: 768,
-  keyOctets: 16,
+  ciphertextBytes: 768,
+  keyBytes: 16,
   wrapOid: '2.16.840.1.101.3.4.1.5',
   wrapCipher: 'id-aes128-wrap',
   contentOid: '2.16.840.1.101.3.4.1.6',

@@ -7,7 +7,7 @@ import { packBeside, unpackBeside } from './content.ts';
 import { contentOf, outcomeContent, readFastCall, readOutcome } from './fast-call.ts';
 import { ChannelRefusal } from './refusal.ts';
 
-const OCTETS = new Uint8Array([0, 0xff, 0x7b]);
+const BYTES = new Uint8Array([0, 0xff, 0x7b]);
 
 /** Runs what has to be refused as senseless. */
 function senseless(work: () => unknown, what: unknown): void {
@@ -47,8 +47,8 @@ test('a call that is none is refused', () => {
 
 test('a request that is none is refused', () => {
   const fine = { kind: 'relay', target: '/', isSpent: false };
-  assert.equal(readFastCall({ json: fine, octets: new Uint8Array() }), { ...fine, body: '' });
-  senseless(() => readFastCall({ json: fine, octets: OCTETS }), 'a body that is not UTF-8');
+  assert.equal(readFastCall({ json: fine, bytes: new Uint8Array() }), { ...fine, body: '' });
+  senseless(() => readFastCall({ json: fine, bytes: BYTES }), 'a body that is not UTF-8');
   const none: readonly Json[] = [
     null,
     { ...fine, kind: 'redeem' },
@@ -57,7 +57,7 @@ test('a request that is none is refused', () => {
     { ...fine, isSpent: 0 },
     { ...fine, method: 'GET' },
   ];
-  for (const json of none) senseless(() => readFastCall({ json, octets: new Uint8Array() }), json);
+  for (const json of none) senseless(() => readFastCall({ json, bytes: new Uint8Array() }), json);
 });
 
 test('all that an answer to a POST can say is taken', () => {
@@ -75,7 +75,7 @@ test('all that an answer to a POST can say is taken', () => {
     const { status, headers, body } = renderAnswer(policy, answer, parts);
     assert.equal(readOutcome(outcomeContent({ status, headers, body })), { status, headers, body });
   }
-  const certificate = { status: 200, headers: [], body: OCTETS };
+  const certificate = { status: 200, headers: [], body: BYTES };
   assert.equal(readOutcome(outcomeContent(certificate)), certificate);
 });
 
@@ -106,20 +106,20 @@ test('an answer that makes no sense is refused', () => {
     { ...fine, headers: Array.from({ length: 65 }, () => ['Link', '/']) },
     { ...fine, more: 1 },
   ];
-  for (const json of none) senseless(() => readOutcome({ json, octets: new Uint8Array() }), json);
-  senseless(() => readOutcome({ json: fine, octets: OCTETS }), 'text that is not UTF-8');
+  for (const json of none) senseless(() => readOutcome({ json, bytes: new Uint8Array() }), json);
+  senseless(() => readOutcome({ json: fine, bytes: BYTES }), 'text that is not UTF-8');
   for (const json of [null, {}, { unanswered: 'maybe' }, { unanswered: 'not understood' }, fine]) {
     senseless(() => readOutcome({ json }), json);
   }
 });
 
-test('what has octets beside it is read only if every length is right', () => {
-  const packed = packBeside('{"a":1}', OCTETS);
-  assert.equal(unpackBeside(Uint8Array.from(packed)), { json: { a: 1 }, octets: OCTETS });
+test('what has bytes beside it is read only if every length is right', () => {
+  const packed = packBeside('{"a":1}', BYTES);
+  assert.equal(unpackBeside(Uint8Array.from(packed)), { json: { a: 1 }, bytes: BYTES });
   for (let length = 1; length < packed.length; length++) {
     senseless(() => unpackBeside(packed.slice(0, length)), length);
   }
-  for (const [at, octet] of [
+  for (const [at, byte] of [
     [4, 1],
     [8, 8],
     [8, 200],
@@ -127,8 +127,8 @@ test('what has octets beside it is read only if every length is right', () => {
     [9, 0x5d],
   ] as const) {
     const changed = Uint8Array.from(packed);
-    changed[at] = octet;
-    senseless(() => unpackBeside(changed), [at, octet]);
+    changed[at] = byte;
+    senseless(() => unpackBeside(changed), [at, byte]);
   }
 });
 

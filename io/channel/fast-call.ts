@@ -1,5 +1,5 @@
 // What is said over the fast channel, as content of messages: calls, and what comes of a request that
-// was handed on. Requests and their answers stand beside the JSON, octet for octet.
+// was handed on. Requests and their answers stand beside the JSON, byte for byte.
 // Invariant: what is read here is right down to the last member, and of an answer's headers only those
 // are taken that a node has answers say.
 
@@ -47,22 +47,22 @@ export function contentOf(call: FastCall): Content {
     case 'relay': {
       const { kind, target, isSpent, body, client } = call;
       const json = { kind, target, isSpent };
-      return { json: client === undefined ? json : { client, ...json }, octets: Buffer.from(body) };
+      return { json: client === undefined ? json : { client, ...json }, bytes: Buffer.from(body) };
     }
   }
 }
 
 /** Refuses with `decoding`. */
-export function readFastCall({ json, octets }: Content): FastCall {
+export function readFastCall({ json, bytes }: Content): FastCall {
   const kind = isJsonObject(json) ? json['kind'] : undefined;
-  if (octets !== undefined) {
+  if (bytes !== undefined) {
     const hasClient = isJsonObject(json) && json['client'] !== undefined;
     const names = ['isSpent', 'kind', 'target'];
     const { target, isSpent, client } = membersOf(json, hasClient ? ['client', ...names] : names);
     const isRequest = kind === 'relay' && typeof isSpent === 'boolean' && isTarget(target);
     if (!isRequest || !isClient(client)) return refuse('decoding', 'invalid request');
     const from = client === undefined ? {} : { client };
-    return { kind, target, isSpent, body: decodeText(octets), ...from };
+    return { kind, target, isSpent, body: decodeText(bytes), ...from };
   }
   if (kind === 'sync') {
     const { ask, push } = membersOf(json, ['ask', 'kind', 'push']);
@@ -84,12 +84,12 @@ export function outcomeContent(outcome: Relayed | Unanswered): Content {
   const { status, headers, body } = outcome;
   const isText = typeof body === 'string';
   const json = { status, headers, isText };
-  return { json, octets: isText ? Buffer.from(body) : body };
+  return { json, bytes: isText ? Buffer.from(body) : body };
 }
 
 /** Refuses with `decoding`. */
-export function readOutcome({ json, octets }: Content): Relayed | Unanswered {
-  if (octets === undefined) {
+export function readOutcome({ json, bytes }: Content): Relayed | Unanswered {
+  if (bytes === undefined) {
     const { unanswered } = membersOf(json, ['unanswered']);
     if (!UNANSWERED.includes(unanswered!)) refuse('decoding', 'invalid response to a request');
     return unanswered as Unanswered;
@@ -99,7 +99,7 @@ export function readOutcome({ json, octets }: Content): Relayed | Unanswered {
     return refuse('decoding', 'invalid response to a request');
   }
   const known = headers.filter(([name]) => HEADERS.has(name));
-  return { status, headers: known, body: isText ? decodeText(octets) : octets };
+  return { status, headers: known, body: isText ? decodeText(bytes) : bytes };
 }
 
 function isTarget(json: Json | undefined): json is string {

@@ -3,7 +3,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../../core/lib/json.ts';
 import { rotateKemKey } from '../identity/node-keys.ts';
-import { FAST_OCTETS, type FastCall, type Sent } from './channel.ts';
+import { FAST_BYTES, type FastCall, type Sent } from './channel.ts';
 import {
   ALICE,
   BOB,
@@ -45,7 +45,7 @@ test('a fast call and its answer, small and large, arrive as they were', async (
   const [alice, bob] = await sharedPair();
   for (const page of [{ verdict: 'spent' }, PAGE] as Json[]) {
     const body = JSON.stringify(page);
-    const octets = Buffer.from(body);
+    const bytes = Buffer.from(body);
     const calls: readonly FastCall[] = [
       { kind: 'redeem', nonces: ['a', 'b'], ask: { vector: page } },
       { kind: 'relay', target: '/acme/new-order', isSpent: false, body },
@@ -56,12 +56,12 @@ test('a fast call and its answer, small and large, arrive as they were', async (
       const sent = await alice.sealFast(bob.node, call);
       const asked = await bob.openFast(alice.node, sent.body);
       assert.equal(asked, { from: alice.node, call });
-      const answer = call.kind === 'relay' ? { json: 1, octets } : { json: page };
+      const answer = call.kind === 'relay' ? { json: 1, bytes } : { json: page };
       const told = await bob.sealFastAnswer(asked, answer);
       await throws(/answered already/, () => bob.sealFastAnswer(asked, answer));
       const heard = await alice.openFastAnswer(sent, bob.node, told);
       assert.equal(heard.json, answer.json);
-      assert.is(heard.octets && Buffer.compare(heard.octets, octets), answer.octets && 0);
+      assert.is(heard.bytes && Buffer.compare(heard.bytes, bytes), answer.bytes && 0);
       await refused('unbound', () => alice.openFastAnswer(sent, bob.node, told));
     }
   }
@@ -149,7 +149,7 @@ test('a fast call held back, or of a node whose clock is wrong, is refused as a 
 
 test('what is too large for the fast channel is not sent over it', async () => {
   const [alice, bob] = await sharedPair();
-  const large = randomBytes(FAST_OCTETS).toString('hex');
+  const large = randomBytes(FAST_BYTES).toString('hex');
   await refused('size', () => alice.sealFast(bob.node, { kind: 'sync', ask: 1, push: large }));
   const asked = await bob.openFast(alice.node, (await alice.sealFast(bob.node, CALL)).body);
   await refused('size', () => bob.sealFastAnswer(asked, { json: large }));

@@ -16,22 +16,22 @@ import {
   type KeyObject,
   randomBytes,
 } from 'node:crypto';
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { fromBase64Url, toBase64Url } from '../../core/lib/bytes.ts';
 import { wordAt } from './content.ts';
 import { refuse } from './refusal.ts';
 import { type FreshnessLimits, ReplayGuard, requireFresh } from './replay-guard.ts';
 
 const VERSION = 1;
-const ID_OCTETS = 4;
-const BOOT_OCTETS = 16;
-const NUMBER_AT = 1 + ID_OCTETS + 2 * BOOT_OCTETS;
+const ID_BYTES = 4;
+const BOOT_BYTES = 16;
+const NUMBER_AT = 1 + ID_BYTES + 2 * BOOT_BYTES;
 const ISSUED_AT = NUMBER_AT + 8;
-const HEAD_OCTETS = ISSUED_AT + 8;
-const TAG_OCTETS = 16;
-const KEY_OCTETS = 32;
+const HEAD_BYTES = ISSUED_AT + 8;
+const TAG_BYTES = 16;
+const KEY_BYTES = 32;
 /** Of one peer: it may have got other KEM keys faster than it was heard. */
-const MOST_KEYS = 8;
+const MAX_KEYS = 8;
 /** For so long after a peer's KEM key was replaced its calls may come under the key before. */
 const FORMER_KEY_MS = 60_000;
 
@@ -39,7 +39,7 @@ const FORMER_KEY_MS = 60_000;
 export interface Handed {
   readonly boot: string;
   readonly issueMs: number;
-  /** 32 octets, base64url. */
+  /** 32 bytes, base64url. */
   readonly fastKey: string;
 }
 
@@ -73,7 +73,7 @@ export class FastChannel {
   readonly #node: string;
   readonly #boot: string;
   readonly #limits: FreshnessLimits;
-  readonly #secret = new Uint8Array(randomBytes(KEY_OCTETS));
+  readonly #secret = new Uint8Array(randomBytes(KEY_BYTES));
   readonly #peers = new Map<string, Peer>();
   /** To which the key of each peer is sealed. */
   #kemKeys: ReadonlyMap<string, string> = new Map();
@@ -81,7 +81,7 @@ export class FastChannel {
   readonly #sent = new Map<string, number>();
   readonly #replays = new ReplayGuard();
 
-  /** `boot`: 16 octets, base64url. */
+  /** `boot`: 16 bytes, base64url. */
   constructor(node: string, boot: string, limits: FreshnessLimits) {
     this.#node = node;
     this.#boot = boot;
@@ -92,7 +92,7 @@ export class FastChannel {
   keyFor(peer: string): string {
     const info = `akamu fast key v1 ${this.#node} ${peer}`;
     const salt = this.#kemKeys.get(peer) ?? '';
-    return toBase64Url(new Uint8Array(hkdfSync('sha256', this.#secret, salt, info, KEY_OCTETS)));
+    return toBase64Url(new Uint8Array(hkdfSync('sha256', this.#secret, salt, info, KEY_BYTES)));
   }
 
   /** Notes what a sealed message has brought. */
@@ -128,7 +128,7 @@ export class FastChannel {
       const former = known.answering.map((keys) => {
         return { ...keys, untilMs: Math.min(keys.untilMs, nowMs + FORMER_KEY_MS) };
       });
-      known.answering = [this.#answering(peer, known.handed), ...former].slice(0, MOST_KEYS);
+      known.answering = [this.#answering(peer, known.handed), ...former].slice(0, MAX_KEYS);
     }
     this.#replays.forget(removed);
     for (const peer of removed) {
@@ -166,7 +166,7 @@ export class FastChannel {
     const known = this.#peers.get(peer);
     if (known === undefined)
       return refuse('no-fast-key', 'no message has been received from the sender yet');
-    const head = body.subarray(0, HEAD_OCTETS);
+    const head = body.subarray(0, HEAD_BYTES);
     const read = readHead(body);
     if (read === undefined)
       return refuse('decryption', 'it is too short or has an unsupported version');
@@ -177,11 +177,11 @@ export class FastChannel {
     if (keys === undefined || keys.untilMs <= nowMs) {
       return refuse('no-fast-key', 'the key has changed, or the node has restarted');
     }
-    const content = decrypt(keys.request, number, head, body.subarray(HEAD_OCTETS));
+    const content = decrypt(keys.request, number, head, body.subarray(HEAD_BYTES));
     known.answering = known.answering.slice(0, at + 1);
     requireFresh(issueMs, nowMs, this.#limits);
     if (!this.#replays.accept(peer, boot, number, issueMs)) return refuse('replay', `${number}`);
-    const tag = body.slice(-TAG_OCTETS);
+    const tag = body.slice(-TAG_BYTES);
     return { content, due: { peer, key: keys.answer, number, tag } };
   }
 
@@ -212,21 +212,21 @@ interface Party {
 function keysOf(handedKey: string, caller: Party, called: Party): Keys {
   const secret = fromBase64Url(handedKey)!;
   const parties = `${caller.node} ${caller.boot} ${called.node} ${called.boot}`;
-  const derive = (what: string, octets: number): Buffer => {
-    return Buffer.from(hkdfSync('sha256', secret, '', `akamu fast ${what} v1 ${parties}`, octets));
+  const derive = (what: string, bytes: number): Buffer => {
+    return Buffer.from(hkdfSync('sha256', secret, '', `akamu fast ${what} v1 ${parties}`, bytes));
   };
   const boots = [caller, called].map(({ boot }) => Buffer.from(boot, 'base64url'));
   return {
-    prefix: Buffer.concat([Uint8Array.of(VERSION), derive('id', ID_OCTETS), ...boots], NUMBER_AT),
-    request: createSecretKey(derive('request', KEY_OCTETS)),
-    answer: createSecretKey(derive('answer', KEY_OCTETS)),
+    prefix: Buffer.concat([Uint8Array.of(VERSION), derive('id', ID_BYTES), ...boots], NUMBER_AT),
+    request: createSecretKey(derive('request', KEY_BYTES)),
+    answer: createSecretKey(derive('answer', KEY_BYTES)),
     untilMs: Number.POSITIVE_INFINITY,
   };
 }
 
-/** Out of Node's pool, like all octets here: memory of their own costs more than to encrypt them. */
+/** Out of Node's pool, like all bytes here: memory of their own costs more than to encrypt them. */
 function headOf({ prefix }: Keys, number: number, issueMs: number): Uint8Array {
-  const head = Buffer.allocUnsafe(HEAD_OCTETS);
+  const head = Buffer.allocUnsafe(HEAD_BYTES);
   head.set(prefix);
   writeLong(head, NUMBER_AT, number);
   writeLong(head, ISSUED_AT, issueMs);
@@ -236,20 +236,20 @@ function headOf({ prefix }: Keys, number: number, issueMs: number): Uint8Array {
 function readHead(
   body: Uint8Array,
 ): { readonly number: number; readonly issueMs: number } | undefined {
-  if (body.length < HEAD_OCTETS + TAG_OCTETS || body[0] !== VERSION) return undefined;
+  if (body.length < HEAD_BYTES + TAG_BYTES || body[0] !== VERSION) return undefined;
   const number = longAt(body, NUMBER_AT);
   const issueMs = longAt(body, ISSUED_AT);
   const areSafe = Number.isSafeInteger(number) && Number.isSafeInteger(issueMs);
   return areSafe ? { number, issueMs } : undefined;
 }
 
-function longAt(octets: Uint8Array, at: number): number {
-  return wordAt(octets, at) * 2 ** 32 + wordAt(octets, at + 4);
+function longAt(bytes: Uint8Array, at: number): number {
+  return wordAt(bytes, at) * 2 ** 32 + wordAt(bytes, at + 4);
 }
 
-function writeLong(octets: Buffer, at: number, value: number): void {
-  octets.writeUInt32BE(Math.floor(value / 2 ** 32), at);
-  octets.writeUInt32BE(value >>> 0, at + 4);
+function writeLong(bytes: Buffer, at: number, value: number): void {
+  bytes.writeUInt32BE(Math.floor(value / 2 ** 32), at);
+  bytes.writeUInt32BE(value >>> 0, at + 4);
 }
 
 function nonceOf(number: number): Uint8Array {
@@ -272,12 +272,12 @@ function encrypt(
 }
 
 function decrypt(key: KeyObject, number: number, aad: Uint8Array, sealed: Uint8Array): Uint8Array {
-  if (sealed.length < TAG_OCTETS) return refuse('decryption', 'it is too short');
+  if (sealed.length < TAG_BYTES) return refuse('decryption', 'it is too short');
   const decipher = createDecipheriv('aes-256-gcm', key, nonceOf(number), {
-    authTagLength: TAG_OCTETS,
+    authTagLength: TAG_BYTES,
   });
-  decipher.setAAD(aad).setAuthTag(sealed.subarray(-TAG_OCTETS));
-  const content = decipher.update(sealed.subarray(0, -TAG_OCTETS));
+  decipher.setAAD(aad).setAuthTag(sealed.subarray(-TAG_BYTES));
+  const content = decipher.update(sealed.subarray(0, -TAG_BYTES));
   try {
     decipher.final();
   } catch {

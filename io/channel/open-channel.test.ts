@@ -213,15 +213,15 @@ test('what is under way when the channel is closed is refused, and so is what co
   await alice.close();
 });
 
-test('octets and messages are counted', async () => {
+test('bytes and messages are counted', async () => {
   const [alice, bob] = await sharedPair();
   const before = [alice.stats(), bob.stats()] as const;
   const sent = await alice.sealAsk(bob.node, 1, null);
   await bob.openAsk(alice.node, sent.body);
   assert.is(alice.stats().sealed, before[0].sealed + 1);
-  assert.is(alice.stats().octetsOut, before[0].octetsOut + sent.body.length);
+  assert.is(alice.stats().bytesOut, before[0].bytesOut + sent.body.length);
   assert.is(bob.stats().opened, before[1].opened + 1);
-  assert.is(bob.stats().octetsIn, before[1].octetsIn + sent.body.length);
+  assert.is(bob.stats().bytesIn, before[1].bytesIn + sent.body.length);
 });
 
 test('a node that looks for itself at its URL and gets another key meanwhile refuses nothing', async () => {

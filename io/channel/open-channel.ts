@@ -4,7 +4,7 @@
 // refusal is counted.
 
 import { randomBytes } from 'node:crypto';
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { clusterKey } from '../identity/cluster-key.ts';
@@ -18,7 +18,7 @@ import {
   type ChannelLimits,
   type ChannelOptions,
   type ChannelStats,
-  FAST_OCTETS,
+  FAST_BYTES,
   type FastAsked,
   type FastCall,
   type Forged,
@@ -34,7 +34,7 @@ import {
   parseContent,
   unpack,
   unpackBeside,
-  unpackedOctets,
+  unpackedBytes,
 } from './content.ts';
 import { contentOf, readFastCall } from './fast-call.ts';
 import { FastChannel, openFastAnswer, type Pending, sealFastAnswer } from './fast-channel.ts';
@@ -43,18 +43,18 @@ import {
   concludeIntroduction,
   readIntroduction,
   requestIntroduction,
-} from './introduction.ts';
+} from './handshake.ts';
 import { ChannelRefusal, REFUSAL_NAMES, type RefusalName, refuse } from './refusal.ts';
 import { bodyHash, type Incoming, type MessageKind } from './sealed-messages.ts';
 import { SealingThread } from './sealing-thread.ts';
 
 /**
- * Fast content up to this size, octets, is packed on the spot; the rest is compressed in the thread.
+ * Fast content up to this size, bytes, is packed on the spot; the rest is compressed in the thread.
  * What a busy node writes between two exchanges is less.
  */
-const INLINE_OCTETS = 65_536;
+const INLINE_BYTES = 65_536;
 const BOOT = /^[A-Za-z0-9_-]{22}$/;
-const BOOT_OCTETS = 16;
+const BOOT_BYTES = 16;
 
 /** Starts the channel's thread. Throws RangeError for a cluster secret that is none. */
 export function openChannel(options: ChannelOptions): Channel {
@@ -83,15 +83,15 @@ class ThreadedChannel implements Channel {
   /** URLs at which a node has introduced itself by keys of long ago. */
   readonly #outdatedAt = new Map<string, string>();
   readonly #outdated: (later: NodeDescriptor) => void;
-  readonly #counts = { sealed: 0, opened: 0, octetsOut: 0, octetsIn: 0 };
+  readonly #counts = { sealed: 0, opened: 0, bytesOut: 0, bytesIn: 0 };
   readonly #refused: { [name in RefusalName]: number };
 
   constructor({ keys, clusterSecret, boot, nowMs, limits, died, outdated }: ChannelOptions) {
     this.#outdated = outdated ?? (() => {});
     this.#descriptor = keys.descriptor;
     this.node = keys.descriptor.node;
-    this.boot = boot ?? toBase64Url(randomBytes(BOOT_OCTETS));
-    if (!BOOT.test(this.boot)) throw new RangeError('a boot id is 16 octets in base64url');
+    this.boot = boot ?? toBase64Url(randomBytes(BOOT_BYTES));
+    if (!BOOT.test(this.boot)) throw new RangeError('a boot id is 16 bytes in base64url');
     this.#nowMs = nowMs;
     this.#limits = limits;
     this.#identityKey = clusterKey(clusterSecret, 'identity');
@@ -185,7 +185,7 @@ class ThreadedChannel implements Channel {
       const isMember = this.#members.has(peer) && !this.#farewells.has(peer);
       if (!isMember || !this.#fast.hasKeyOf(peer)) refuse('no-fast-key', peer);
       const { body, due } = this.#fast.seal(peer, await this.#pack(contentOf(call)), this.#nowMs());
-      this.#sealed(body, FAST_OCTETS);
+      this.#sealed(body, FAST_BYTES);
       const sent = { peer, body };
       this.#dueFast.set(sent, due);
       return sent;
@@ -195,7 +195,7 @@ class ThreadedChannel implements Channel {
   openFast(header: string | undefined, body: Uint8Array): Promise<FastAsked> {
     return this.#counted(async () => {
       const from = this.#callerOf(header);
-      requireSize(body, FAST_OCTETS);
+      requireSize(body, FAST_BYTES);
       const { content, due } = this.#fast.open(from, body, this.#nowMs());
       const asked = { from, call: readFastCall(await this.#unpack(content)) };
       this.#opened(body);
@@ -207,7 +207,7 @@ class ThreadedChannel implements Channel {
   sealFastAnswer(asked: FastAsked, answer: Content): Promise<Uint8Array> {
     return this.#counted(async () => {
       const due = this.#takeDue(asked);
-      return this.#sealed(sealFastAnswer(due, await this.#pack(answer)), FAST_OCTETS);
+      return this.#sealed(sealFastAnswer(due, await this.#pack(answer)), FAST_BYTES);
     });
   }
 
@@ -215,7 +215,7 @@ class ThreadedChannel implements Channel {
     return this.#counted(async () => {
       const from = this.#senderOf(header);
       if (from !== sent.peer) refuse('unbound', `from ${from}`);
-      requireSize(body, FAST_OCTETS);
+      requireSize(body, FAST_BYTES);
       const due = this.#dueFast.get(sent) ?? refuse('unbound', 'it was already answered');
       const content = openFastAnswer(due, body);
       this.#dueFast.delete(sent);
@@ -286,7 +286,7 @@ class ThreadedChannel implements Channel {
   ): Promise<Uint8Array> {
     const outgoing = { kind, to, toBoot, inAnswerTo, fastKey: this.#fast.keyFor(to) };
     const task = ['seal', outgoing, JSON.stringify(content), this.#nowMs()] as const;
-    return this.#sealed((await this.#thread.run(task)) as Uint8Array, this.#limits.sealedOctets);
+    return this.#sealed((await this.#thread.run(task)) as Uint8Array, this.#limits.sealedBytes);
   }
 
   async #open(
@@ -340,17 +340,17 @@ class ThreadedChannel implements Channel {
     return this.#heardBoots.get(peer) ?? this.#fast.bootOf(peer) ?? '';
   }
 
-  async #pack({ json, octets }: Content): Promise<Uint8Array> {
+  async #pack({ json, bytes }: Content): Promise<Uint8Array> {
     const text = JSON.stringify(json);
-    if (octets !== undefined) return packBeside(text, octets);
-    if (text.length <= INLINE_OCTETS) return packPlain(text);
+    if (bytes !== undefined) return packBeside(text, bytes);
+    if (text.length <= INLINE_BYTES) return packPlain(text);
     return (await this.#thread.run(['pack', text])) as Uint8Array;
   }
 
   async #unpack(packed: Uint8Array): Promise<Content> {
     if (isBeside(packed)) return unpackBeside(packed);
-    if (unpackedOctets(packed) <= INLINE_OCTETS) {
-      return { json: unpack(packed, this.#limits.inflatedOctets) };
+    if (unpackedBytes(packed) <= INLINE_BYTES) {
+      return { json: unpack(packed, this.#limits.inflatedBytes) };
     }
     return { json: parseContent((await this.#thread.run(['unpack', packed])) as string) };
   }
@@ -362,16 +362,16 @@ class ThreadedChannel implements Channel {
     return due;
   }
 
-  #sealed(body: Uint8Array, mostOctets: number): Uint8Array {
-    requireSize(body, mostOctets);
+  #sealed(body: Uint8Array, maxBytes: number): Uint8Array {
+    requireSize(body, maxBytes);
     this.#counts.sealed += 1;
-    this.#counts.octetsOut += body.length;
+    this.#counts.bytesOut += body.length;
     return body;
   }
 
   #opened(body: Uint8Array): void {
     this.#counts.opened += 1;
-    this.#counts.octetsIn += body.length;
+    this.#counts.bytesIn += body.length;
   }
 
   async #counted<T>(work: () => Promise<T>): Promise<T> {
@@ -393,6 +393,6 @@ class ThreadedChannel implements Channel {
   }
 }
 
-function requireSize({ length }: Uint8Array, mostOctets: number): void {
-  if (length > mostOctets) refuse('size', `${length} bytes`);
+function requireSize({ length }: Uint8Array, maxBytes: number): void {
+  if (length > maxBytes) refuse('size', `${length} bytes`);
 }

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { concatBytes, fromBase64Url, toBase64Url } from '../../core/lib/bytes.ts';
 import { keyIdentifier, ML_KEM_768 } from '../identity/kem.ts';
 import { readNodeCertificate } from '../identity/node-certificate.ts';
@@ -19,8 +19,8 @@ const NOW = Date.UTC(2026, 0, 1);
 const LIMITS: ChannelLimits = {
   skewToleranceMs: 30_000,
   maxAgeMs: 20_000,
-  sealedOctets: 100_000,
-  inflatedOctets: 50_000,
+  sealedBytes: 100_000,
+  inflatedBytes: 50_000,
 };
 const [ALICE, BOB, EVE] = ['alice', 'bob', 'eve'].map((name) => {
   return makeNodeKeys(`http://${name}.test`, NOW);
@@ -38,11 +38,11 @@ const TO_BOB: Outgoing = {
 
 test('an unknown sender is refused before anything of the message is read', () => {
   const bob = nodeOf(BOB, B_BOOT, [EVE.descriptor]);
-  refused('sender', () => bob.open(FROM_ALICE, new Uint8Array(LIMITS.sealedOctets + 1), NOW));
+  refused('sender', () => bob.open(FROM_ALICE, new Uint8Array(LIMITS.sealedBytes + 1), NOW));
 });
 
 test('a body that is too long is refused before it is hashed', () => {
-  refused('size', () => bob().open(FROM_ALICE, new Uint8Array(LIMITS.sealedOctets + 1), NOW));
+  refused('size', () => bob().open(FROM_ALICE, new Uint8Array(LIMITS.sealedBytes + 1), NOW));
 });
 
 test('a message that somebody else has signed is refused', () => {
@@ -71,7 +71,7 @@ test('a message wrong in many ways is refused for the first of them in the order
     ['unbound', { kind: 'answer' }, NOW],
     ['size', {}, NOW],
   ];
-  const huge = 'x'.repeat(LIMITS.inflatedOctets + 1);
+  const huge = 'x'.repeat(LIMITS.inflatedBytes + 1);
   for (const [name, change, issueMs] of steps) {
     const outgoing = { ...TO_BOB, ...change };
     // Whoever it is said to be for, Bob can decrypt it.
@@ -116,7 +116,7 @@ test('a recorded message is refused after the sender has started anew', () => {
 
 test('a message that is refused for its content counts as received', () => {
   const receiver = bob();
-  const body = alice().seal(TO_BOB, 'x'.repeat(LIMITS.inflatedOctets + 1), NOW);
+  const body = alice().seal(TO_BOB, 'x'.repeat(LIMITS.inflatedBytes + 1), NOW);
   refused('size', () => receiver.open(FROM_ALICE, body, NOW));
   refused('replay', () => receiver.open(FROM_ALICE, body, NOW));
 });
@@ -166,7 +166,7 @@ test('there is nothing to seal for a node that is no member', () => {
 });
 
 test('what the recipient would find too large is not sent', () => {
-  const noise = randomBytes(LIMITS.sealedOctets).toString('base64');
+  const noise = randomBytes(LIMITS.sealedBytes).toString('base64');
   refused('size', () => alice().seal(TO_BOB, noise, NOW));
 });
 
@@ -188,8 +188,8 @@ test('packed content that is changed, cut or inflated beyond its length is refus
 });
 
 test('packed content that is no JSON, no UTF-8 or nested beyond the bound is refused', () => {
-  const plain = (...octets: number[]): Uint8Array =>
-    Uint8Array.of(0, 0, 0, 0, octets.length, ...octets);
+  const plain = (...bytes: number[]): Uint8Array =>
+    Uint8Array.of(0, 0, 0, 0, bytes.length, ...bytes);
   const texts = ['', '{', 'nul', '[1,]', '"\u0001"', '['.repeat(41) + ']'.repeat(41)];
   for (const text of texts) refused('decoding', () => unpack(packText(text), 100_000));
   refused('decoding', () => unpack(plain(0x22, 0xff, 0x22), 100_000));

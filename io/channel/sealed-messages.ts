@@ -8,7 +8,7 @@
 // Never here: threads (sealing-worker.ts), HTTP, and the meaning of the content.
 
 import { hash, type KeyObject } from 'node:crypto';
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { equalBytes, fromBase64Url } from '../../core/lib/bytes.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { keyIdentifier, ML_KEM_768 } from '../identity/kem.ts';
@@ -84,7 +84,7 @@ interface Peer {
 }
 
 const HEAD_NAMES = 'boot,fastKey,from,inAnswerTo,issueMs,kind,number,to,toBoot,version'.split(',');
-const HEAD_BOUNDS = { octets: 1_024, depth: 2, values: 32 };
+const HEAD_BOUNDS = { bytes: 1_024, depth: 2, values: 32 };
 
 export class SealedMessages {
   readonly #node: string;
@@ -133,18 +133,18 @@ export class SealedMessages {
     const number = (this.#sent.get(outgoing.to) ?? 0) + 1;
     const [from, boot] = [this.#node, this.#boot];
     const head: Head = { ...outgoing, version: 1, from, boot, number, issueMs: nowMs };
-    const headOctets = encode(head as unknown as Json);
+    const headBytes = encode(head as unknown as Json);
     const packed = packText(content);
-    const inside = new Uint8Array(2 + headOctets.length + packed.length);
-    new DataView(inside.buffer).setUint16(0, headOctets.length);
-    inside.set(headOctets, 2);
-    inside.set(packed, 2 + headOctets.length);
+    const inside = new Uint8Array(2 + headBytes.length + packed.length);
+    new DataView(inside.buffer).setUint16(0, headBytes.length);
+    inside.set(headBytes, 2);
+    inside.set(packed, 2 + headBytes.length);
     const body = signContent(
       this.#signer,
       AUTH_ENVELOPED_DATA,
       envelop(ML_KEM_768, peer.kem, inside),
     );
-    if (body.length > this.#limits.sealedOctets) refuse('size', `${body.length} bytes to send`);
+    if (body.length > this.#limits.sealedBytes) refuse('size', `${body.length} bytes to send`);
     this.#sent.set(outgoing.to, number);
     return body;
   }
@@ -155,7 +155,7 @@ export class SealedMessages {
    */
   open(expected: Expected, body: Uint8Array, nowMs: number): Incoming {
     const peer = this.#peers.get(expected.from) ?? refuse('sender', expected.from);
-    if (body.length > this.#limits.sealedOctets) refuse('size', `${body.length} bytes`);
+    if (body.length > this.#limits.sealedBytes) refuse('size', `${body.length} bytes`);
     const inside = this.#decrypt(verified(peer, body));
     const [head, packed] = splitHead(inside);
     const { from, boot, number, issueMs, fastKey } = head;
@@ -167,7 +167,7 @@ export class SealedMessages {
     if (!this.#replays.accept(from, boot, number, issueMs)) refuse('replay', `number ${number}`);
     if (head.kind !== expected.kind) refuse('unbound', `it is an ${head.kind}`);
     if (head.inAnswerTo !== expected.inAnswerTo) refuse('unbound');
-    const content = unpackText(packed, this.#limits.inflatedOctets);
+    const content = unpackText(packed, this.#limits.inflatedBytes);
     return { from, boot, issueMs, fastKey, content };
   }
 

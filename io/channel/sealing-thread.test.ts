@@ -2,9 +2,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { makeNodeKeys } from '../identity/node-keys.ts';
 import { cpuMsOf } from '../testing/cpu-time.ts';
-import { MOST_WAITING, SealingThread } from './sealing-thread.ts';
+import { MAX_WAITING, SealingThread } from './sealing-thread.ts';
 
-const LIMITS = { skewToleranceMs: 1, maxAgeMs: 1, sealedOctets: 9_999, inflatedOctets: 9_999 };
+const LIMITS = { skewToleranceMs: 1, maxAgeMs: 1, sealedBytes: 9_999, inflatedBytes: 9_999 };
 const KEYS = makeNodeKeys('http://node.test', Date.UTC(2026, 0, 1));
 
 test('when the thread dies, whoever waits and whoever comes is told', async () => {
@@ -46,11 +46,9 @@ test('a thread that is closed in the middle of its work ends without harm, and s
 
 test('no more than so many wait for the thread; the rest is refused', async () => {
   const thread = new SealingThread({ keys: KEYS, boot: 'A'.repeat(22), limits: LIMITS });
-  const tasks = Array.from({ length: MOST_WAITING + 5 }, () =>
-    outcomeOf(thread.run(['pack', '1'])),
-  );
+  const tasks = Array.from({ length: MAX_WAITING + 5 }, () => outcomeOf(thread.run(['pack', '1'])));
   const outcomes = await Promise.all(tasks);
-  assert.is(outcomes.filter((outcome) => outcome === 'done').length, MOST_WAITING);
+  assert.is(outcomes.filter((outcome) => outcome === 'done').length, MAX_WAITING);
   assert.match(outcomes.at(-1)!, /too many concurrent messages/);
   assert.is(await outcomeOf(thread.run(['pack', '1'])), 'done', 'and then there is room again');
   await thread.close();

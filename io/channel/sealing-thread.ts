@@ -1,13 +1,13 @@
 // This side of the sealing thread: tasks go out, outcomes come back in the same order.
 // Invariant: every task settles, also when the thread dies or is closed; nobody waits for ever, and
-// no more than MOST_WAITING wait at once.
+// no more than MAX_WAITING wait at once.
 
 import { Worker } from 'node:worker_threads';
 import { ChannelRefusal } from './refusal.ts';
 import type { Task, TaskResult, WorkerStart } from './sealing-worker.ts';
 
 /** Tasks that may wait for the thread: some seconds of its work. */
-export const MOST_WAITING = 1_024;
+export const MAX_WAITING = 1_024;
 
 /** A thread that has not ended by itself after so long is ended, whatever it is doing. */
 const PATIENCE_MS = 5_000;
@@ -49,7 +49,7 @@ export class SealingThread {
   /** Rejects with a ChannelRefusal (`busy` when too many wait), or an Error when it is closed. */
   run(task: Task): Promise<unknown> {
     if (this.#fault !== undefined) return Promise.reject(this.#lost());
-    if (this.#waiting.length >= MOST_WAITING && !OWN_TASKS.includes(task[0])) {
+    if (this.#waiting.length >= MAX_WAITING && !OWN_TASKS.includes(task[0])) {
       return Promise.reject(new ChannelRefusal('busy'));
     }
     return new Promise((resolve, reject) => {

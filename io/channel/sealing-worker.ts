@@ -5,7 +5,7 @@
 // Never here: which checks there are (sealed-messages.ts).
 
 import { parentPort, workerData } from 'node:worker_threads';
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { NodeKeys } from '../identity/node-keys.ts';
 import type { ChannelLimits } from './channel.ts';
 import { type JsonText, packText, unpackText } from './content.ts';
@@ -65,7 +65,7 @@ function perform(messages: SealedMessages, limits: ChannelLimits, task: Task): u
     case 'pack':
       return packText(task[1]);
     case 'unpack':
-      return unpackText(task[1], limits.inflatedOctets);
+      return unpackText(task[1], limits.inflatedBytes);
     case 'close':
       return undefined;
   }

@@ -1,6 +1,6 @@
 // CMS SignedData (RFC 5652 §5) by one signer with ECDSA P-256 and SHA-256 (RFC 5753), its
 // certificate inside, signed attributes content-type and message-digest.
-// Invariant: what verifies is, byte for byte, what `build` makes of its parts, so every octet is
+// Invariant: what verifies is, byte for byte, what `build` makes of its parts, so every byte is
 // either signed or fixed, or of a certificate that the caller must judge.
 // Never here: what is signed, and whose key is trusted.
 

@@ -10,7 +10,7 @@ import type { Config, ProfileConfig } from './setting/config.ts';
 
 const DAY_SECS = 86_400;
 /** Whoever has a stolen key can use it for so long; public CAs go no further either. */
-const MOST_UNREVOCABLE_SECS = 7 * DAY_SECS;
+const MAX_UNREVOCABLE_SECS = 7 * DAY_SECS;
 
 export interface PlacedProfile {
   readonly name: string;
@@ -64,7 +64,7 @@ export function profileWarnings(config: Config): readonly Violation[] {
       ({ id, isDefault }) => id === profile.ca || (!profile.ca && isDefault),
     );
     const secs = validitySecsOf(profile, ca?.validityDays ?? 0);
-    if (profile.revocation || secs <= MOST_UNREVOCABLE_SECS) return [];
+    if (profile.revocation || secs <= MAX_UNREVOCABLE_SECS) return [];
     const days = Math.floor(secs / DAY_SECS);
     const message = `clients cannot check these certificates for revocation, and they last ${days} days`;
     const fix = 'set validity_days to at most 7, or remove revocation = false';

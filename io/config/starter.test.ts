@@ -6,6 +6,9 @@ import { readConfig } from './read.ts';
 import { type Answers, starterConfig } from './starter.ts';
 import { warningsOf } from './warnings.ts';
 
+/** Not in the working directory, where `npm start` may have created a CA. */
+const FILE = '/nonexistent/akamu.toml';
+
 const answers: fc.Arbitrary<Answers> = fc.record(
   {
     host: fc.oneof(
@@ -25,15 +28,15 @@ test('whatever is answered, the server takes it without a warning, and takes wha
   fc.assert(
     fc.property(answers, (given) => {
       const text = starterConfig(given);
-      const read = readConfig(text, 'akamu.toml');
+      const read = readConfig(text, FILE);
       assert.ok(read.ok, JSON.stringify(read));
-      assert.equal(warningsOf({ ...read, file: 'akamu.toml', text }), []);
+      assert.equal(warningsOf({ ...read, file: FILE, text }), []);
       const { ca, server } = read.config;
       assert.equal(
         [ca[0]!.commonName, ca[0]!.organization, server.validationNetworks],
         [given.caName, given.organization, given.networks],
       );
-      const all = readConfig(text.replace(/^#(?! )/gm, ''), 'akamu.toml');
+      const all = readConfig(text.replace(/^#(?! )/gm, ''), FILE);
       assert.ok(all.ok, JSON.stringify(all));
     }),
   );

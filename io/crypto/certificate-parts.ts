@@ -1,4 +1,4 @@
-// The parts of a certificate (RFC 5280 §4.1) that node:crypto does not tell octet for octet: issuer,
+// The parts of a certificate (RFC 5280 §4.1) that node:crypto does not tell byte for byte: issuer,
 // subject and extensions.
 // Invariant: no extension stands twice.
 

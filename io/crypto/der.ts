@@ -5,7 +5,7 @@
 import { concatBytes, toUtf8 } from '../../core/lib/bytes.ts';
 import { formatTime } from '../../core/lib/time.ts';
 
-/** Identifier octets of the universal types (X.690 §8.1.2) that X.509 and CMS use. */
+/** Identifier bytes of the universal types (X.690 §8.1.2) that X.509 and CMS use. */
 export const TAG = {
   boolean: 0x01,
   integer: 0x02,
@@ -28,7 +28,7 @@ export const TAG = {
   set: 0x31,
 } as const;
 
-/** Identifier octet of a context-specific tag `[number]`. */
+/** Identifier byte of a context-specific tag `[number]`. */
 export function contextTag(number: number, form: 'constructed' | 'primitive'): number {
   return (form === 'constructed' ? 0xa0 : 0x80) | number;
 }
@@ -37,12 +37,12 @@ export function contextTag(number: number, form: 'constructed' | 'primitive'): n
 export function encode(tag: number, ...parts: readonly Uint8Array[]): Uint8Array {
   let length = 0;
   for (const part of parts) length += part.length;
-  const lengthOctets = octetsOf(length);
-  const bytes = new Uint8Array(2 + lengthOctets + length);
+  const lengthBytes = bytesOf(length);
+  const bytes = new Uint8Array(2 + lengthBytes + length);
   bytes[0] = tag;
-  bytes[1] = lengthOctets === 0 ? length : 0x80 | lengthOctets;
-  for (let i = 0; i < lengthOctets; i++) bytes[1 + lengthOctets - i] = length / 2 ** (8 * i);
-  let offset = 2 + lengthOctets;
+  bytes[1] = lengthBytes === 0 ? length : 0x80 | lengthBytes;
+  for (let i = 0; i < lengthBytes; i++) bytes[1 + lengthBytes - i] = length / 2 ** (8 * i);
+  let offset = 2 + lengthBytes;
   for (const part of parts) {
     bytes.set(part, offset);
     offset += part.length;
@@ -151,8 +151,8 @@ function timeDigits(unixMs: number): string {
   return formatTime(unixMs).replace(/[-:T]/g, '');
 }
 
-/** Octets of the long form of a length; 0 means that the short form will do. */
-function octetsOf(length: number): number {
+/** Bytes of the long form of a length; 0 means that the short form will do. */
+function bytesOf(length: number): number {
   if (length < 0x80) return 0;
   return length < 0x100 ? 1 : length < 0x10000 ? 2 : length < 0x1000000 ? 3 : 4;
 }

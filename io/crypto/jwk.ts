@@ -20,14 +20,14 @@ export interface KeyMaterial {
 /** Members that only a private or secret key has (RFC 7518 §6, RFC 8037 §2, RFC 9964 §3). */
 const PRIVATE_MEMBERS = ['d', 'p', 'q', 'dp', 'dq', 'qi', 'oth', 'k', 'priv'] as const;
 
-/** EC curve (RFC 7518 §6.2.1.1) -> object identifier and octets of one coordinate. */
+/** EC curve (RFC 7518 §6.2.1.1) -> object identifier and bytes of one coordinate. */
 const CURVES = {
   'P-256': { oid: '1.2.840.10045.3.1.7', coordinateLength: 32 },
   'P-384': { oid: '1.3.132.0.34', coordinateLength: 48 },
   'P-521': { oid: '1.3.132.0.35', coordinateLength: 66 },
 } as const;
 
-/** AKP algorithm (RFC 9964 §5) -> object identifier (RFC 9881 §2) and octets of the public key. */
+/** AKP algorithm (RFC 9964 §5) -> object identifier (RFC 9881 §2) and bytes of the public key. */
 const ML_DSA = {
   'ML-DSA-44': { oid: '2.16.840.1.101.3.4.3.17', publicLength: 1312 },
   'ML-DSA-65': { oid: '2.16.840.1.101.3.4.3.18', publicLength: 1952 },
@@ -118,7 +118,7 @@ function readOkp(jwk: Jwk): Reading<KeyMaterial> {
   if (crv !== 'Ed25519') return bad('an OKP key must be on Ed25519');
   const bytes = fromBase64Url(x);
   if (bytes?.length !== 32) return bad('"x" of an Ed25519 key must be 32 bytes in base64url');
-  // OpenSSL imports any 32 octets. With a point of small order a signature made without any
+  // OpenSSL imports any 32 bytes. With a point of small order a signature made without any
   // private key verifies for every message.
   if (!isSoundEd25519(bytes)) return bad('"x" is not a valid Ed25519 point, or has small order');
   return good(jwk, sequence(sequence(objectIdentifier(ED25519)), bitString(bytes)));
@@ -144,7 +144,7 @@ export function isSoundEd25519(bytes: Uint8Array): boolean {
   }
 }
 
-/** A Base64urlUInt (RFC 7518 §2): big-endian in the fewest octets. */
+/** A Base64urlUInt (RFC 7518 §2): big-endian in the fewest bytes. */
 function readInteger(text: string): bigint | undefined {
   const bytes = fromBase64Url(text);
   if (bytes === undefined || bytes.length === 0 || bytes[0] === 0) return undefined;

@@ -6,7 +6,7 @@ import { type Kem, mlKem768, nobleKem, nodeKem } from './ml-kem.ts';
 
 const KEMS: readonly Kem[] = nodeKem === undefined ? [nobleKem] : [nobleKem, nodeKem];
 const PAIRS = KEMS.flatMap((ours) => KEMS.map((theirs) => [ours, theirs] as const));
-const SEEDS = [0, 7, 255].map((octet) => new Uint8Array(64).fill(octet));
+const SEEDS = [0, 7, 255].map((byte) => new Uint8Array(64).fill(byte));
 
 test('FIPS 203 §7.2: a public key with a coefficient that is too large is refused', () => {
   const wrong = new Uint8Array(1184).fill(255);
@@ -16,7 +16,7 @@ test('FIPS 203 §7.2: a public key with a coefficient that is too large is refus
 test('FIPS 203 §6.3: a ciphertext that was changed gives the same wrong secret in both', () => {
   for (const seed of SEEDS) {
     const { cipherText, sharedSecret } = mlKem768.encapsulate(mlKem768.keygen(seed).publicKey);
-    const changed = Uint8Array.from(cipherText, (octet, index) => octet ^ Number(index === 500));
+    const changed = Uint8Array.from(cipherText, (byte, index) => byte ^ Number(index === 500));
     const [first, ...others] = KEMS.map((kem) => {
       return Buffer.from(kem.decapsulate(changed, kem.keygen(seed).secretKey)).toString('hex');
     });
@@ -38,7 +38,7 @@ test('a seed is the same key in both, and each opens what the other sealed', () 
   }
 });
 
-test('a key does not change with the octets it was made of', () => {
+test('a key does not change with the bytes it was made of', () => {
   for (const kem of KEMS) {
     const seed = new Uint8Array(64);
     const { publicKey, secretKey } = kem.keygen(seed);

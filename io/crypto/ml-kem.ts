@@ -29,8 +29,8 @@ interface NodeFunctions {
 
 export const ML_KEM_768_OID = '2.16.840.1.101.3.4.4.2';
 const ALGORITHM = sequence(objectIdentifier(ML_KEM_768_OID));
-export const KEM_PUBLIC_OCTETS = 1184;
-export const KEM_SEED_OCTETS = 64;
+export const KEM_PUBLIC_BYTES = 1184;
+export const KEM_SEED_BYTES = 64;
 
 export const nobleKem: Kem = ml_kem768;
 /** Undefined where Node, or the OpenSSL it was built with, does not have it. */
@@ -47,7 +47,7 @@ function findNodeKem(): Kem | undefined {
   if (encapsulate === undefined || decapsulate === undefined) return undefined;
   const kem = makeNodeKem({ encapsulate, decapsulate });
   try {
-    kem.keygen(new Uint8Array(KEM_SEED_OCTETS));
+    kem.keygen(new Uint8Array(KEM_SEED_BYTES));
     return kem;
   } catch {
     return undefined;
@@ -57,9 +57,9 @@ function findNodeKem(): Kem | undefined {
 function makeNodeKem({ encapsulate, decapsulate }: NodeFunctions): Kem {
   // To import a key takes longer than to use it, and each is used for many messages.
   const imported = new WeakMap<Uint8Array, crypto.KeyObject>();
-  const keyOf = (octets: Uint8Array, read: typeof readPublicKey): crypto.KeyObject => {
-    const key = imported.get(octets) ?? read(octets);
-    imported.set(octets, key);
+  const keyOf = (bytes: Uint8Array, read: typeof readPublicKey): crypto.KeyObject => {
+    const key = imported.get(bytes) ?? read(bytes);
+    imported.set(bytes, key);
     return key;
   };
   return {
@@ -67,7 +67,7 @@ function makeNodeKem({ encapsulate, decapsulate }: NodeFunctions): Kem {
       const secretKey = seed.slice();
       const publicKey = crypto.createPublicKey(keyOf(secretKey, readSeed));
       const spki = publicKey.export({ type: 'spki', format: 'der' });
-      return { publicKey: new Uint8Array(spki.subarray(-KEM_PUBLIC_OCTETS)), secretKey };
+      return { publicKey: new Uint8Array(spki.subarray(-KEM_PUBLIC_BYTES)), secretKey };
     },
     encapsulate: (publicKey) => {
       const { ciphertext, sharedKey } = encapsulate(keyOf(publicKey, readPublicKey));
@@ -77,8 +77,8 @@ function makeNodeKem({ encapsulate, decapsulate }: NodeFunctions): Kem {
   };
 }
 
-function readPublicKey(octets: Uint8Array): crypto.KeyObject {
-  const key = Buffer.from(kemSpki(octets));
+function readPublicKey(bytes: Uint8Array): crypto.KeyObject {
+  const key = Buffer.from(kemSpki(bytes));
   return crypto.createPublicKey({ key, format: 'der', type: 'spki' });
 }
 

@@ -83,7 +83,7 @@ for (const { crv, size, curve } of CURVES) {
   });
 }
 
-/** A point whose x is so small that x plus the prime still fits the coordinate's octets. */
+/** A point whose x is so small that x plus the prime still fits the coordinate's bytes. */
 function smallPoint(
   Point: (typeof CURVES)[number]['curve']['Point'],
   bits: number,

@@ -58,11 +58,11 @@ function readKey(
 }
 
 export function sha256(data: Uint8Array | string): Uint8Array {
-  return octetsOf(hash('sha256', data, 'binary'));
+  return bytesOf(hash('sha256', data, 'binary'));
 }
 
-/** Octets of the blocks that each hash works on (FIPS 180-4 §1). */
-const BLOCK_OCTETS = { sha256: 64, sha384: 128, sha512: 128 } as const;
+/** Bytes of the blocks that each hash works on (FIPS 180-4 §1). */
+const BLOCK_BYTES = { sha256: 64, sha384: 128, sha512: 128 } as const;
 
 /** Where MACs are computed, one after the other: longer messages get room of their own. */
 const ROOM: Buffer = Buffer.alloc(4_096);
@@ -72,12 +72,12 @@ const ROOM: Buffer = Buffer.alloc(4_096);
  * garbage collector to finalize. Every request has two, for its nonce and for the next one.
  */
 function hmac(
-  algorithm: keyof typeof BLOCK_OCTETS,
+  algorithm: keyof typeof BLOCK_BYTES,
   key: Uint8Array,
   data: Uint8Array | string,
 ): Uint8Array {
-  const block = BLOCK_OCTETS[algorithm];
-  const short = key.length > block ? octetsOf(hash(algorithm, key, 'binary')) : key;
+  const block = BLOCK_BYTES[algorithm];
+  const short = key.length > block ? bytesOf(hash(algorithm, key, 'binary')) : key;
   const length = block + (typeof data === 'string' ? Buffer.byteLength(data) : data.length);
   const room = length <= ROOM.length ? ROOM : Buffer.alloc(length);
   pad(room, block, short, 0x36);
@@ -86,16 +86,16 @@ function hmac(
   const digest = hash(algorithm, room.subarray(0, length), 'binary');
   pad(room, block, short, 0x5c);
   room.write(digest, block, 'latin1');
-  return octetsOf(hash(algorithm, room.subarray(0, block + digest.length), 'binary'));
+  return bytesOf(hash(algorithm, room.subarray(0, block + digest.length), 'binary'));
 }
 
-function pad(room: Buffer, block: number, key: Uint8Array, octet: number): void {
-  room.fill(octet, 0, block);
-  for (let i = 0; i < key.length; i++) room[i] = key[i]! ^ octet;
+function pad(room: Buffer, block: number, key: Uint8Array, byte: number): void {
+  room.fill(byte, 0, block);
+  for (let i = 0; i < key.length; i++) room[i] = key[i]! ^ byte;
 }
 
 /** Digests come as text: Node allocates a Buffer outside the heap, and to free it costs as much. */
-function octetsOf(latin1: string): Uint8Array {
+function bytesOf(latin1: string): Uint8Array {
   const bytes = new Uint8Array(latin1.length);
   for (let i = 0; i < bytes.length; i++) bytes[i] = latin1.charCodeAt(i);
   return bytes;

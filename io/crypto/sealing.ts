@@ -5,11 +5,11 @@
 
 import { createCipheriv, createDecipheriv, createHmac, timingSafeEqual } from 'node:crypto';
 
-const NONCE_OCTETS = 12;
-const TAG_OCTETS = 16;
+const NONCE_BYTES = 12;
+const TAG_BYTES = 16;
 const CIPHER = 'aes-256-gcm';
 
-/** Seals for a context, without which it cannot be opened. `key`: 32 octets. */
+/** Seals for a context, without which it cannot be opened. `key`: 32 bytes. */
 export function seal(key: Uint8Array, context: string, content: Uint8Array): Uint8Array {
   const nonce = nonceOf(key, context, content);
   const cipher = createCipheriv(CIPHER, subkey(key, 'encryption'), nonce);
@@ -24,13 +24,13 @@ export function unseal(
   context: string,
   sealed: Uint8Array,
 ): Uint8Array | undefined {
-  if (sealed.length < NONCE_OCTETS + TAG_OCTETS) return undefined;
-  const nonce = sealed.subarray(0, NONCE_OCTETS);
+  if (sealed.length < NONCE_BYTES + TAG_BYTES) return undefined;
+  const nonce = sealed.subarray(0, NONCE_BYTES);
   const decipher = createDecipheriv(CIPHER, subkey(key, 'encryption'), nonce);
   decipher.setAAD(Buffer.from(context, 'utf8'));
-  decipher.setAuthTag(sealed.subarray(-TAG_OCTETS));
+  decipher.setAuthTag(sealed.subarray(-TAG_BYTES));
   try {
-    const body = decipher.update(sealed.subarray(NONCE_OCTETS, -TAG_OCTETS));
+    const body = decipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES));
     const content = new Uint8Array(Buffer.concat([body, decipher.final()]));
     return timingSafeEqual(nonce, nonceOf(key, context, content)) ? content : undefined;
   } catch {
@@ -44,7 +44,7 @@ function nonceOf(key: Uint8Array, context: string, content: Uint8Array): Buffer 
   const text = Buffer.from(context, 'utf8');
   const length = Buffer.alloc(4);
   length.writeUInt32BE(text.length);
-  return hmac.update(length).update(text).update(content).digest().subarray(0, NONCE_OCTETS);
+  return hmac.update(length).update(text).update(content).digest().subarray(0, NONCE_BYTES);
 }
 
 function subkey(key: Uint8Array, use: string): Buffer {

@@ -32,7 +32,7 @@ const verifies = (
 ): boolean => verifySignature(alg, jwk, message, signature, cache);
 const jwkOf = (key: KeyObject): Jwk => key.export({ format: 'jwk' }) as unknown as Jwk;
 const bytesOf = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'base64url'));
-const octets = (value: bigint, length: number): Buffer =>
+const bytes = (value: bigint, length: number): Buffer =>
   Buffer.from(value.toString(16).padStart(2 * length, '0'), 'hex');
 
 const CURVES = [
@@ -49,7 +49,7 @@ for (const { source, alg, jwk, signingInput, signature } of vectors) {
     for (const position of [0, good.length >> 1, good.length - 1]) {
       const changed = good.slice();
       changed[position]! ^= 1;
-      assert.not(verifies(alg, jwk, changed, signingInput), `octet ${position}`);
+      assert.not(verifies(alg, jwk, changed, signingInput), `byte ${position}`);
     }
     for (const wrong of [
       good.subarray(1),
@@ -74,7 +74,7 @@ for (const { alg, namedCurve, hash, size, order } of CURVES) {
   const raw = sign(hash, Buffer.from(MESSAGE), { key: privateKey, dsaEncoding: 'ieee-p1363' });
   const [r, s] = [raw.subarray(0, size), raw.subarray(size)];
 
-  test(`RFC 7518 §3.4: ${alg} signatures are raw r‖s of ${2 * size} octets, never DER`, () => {
+  test(`RFC 7518 §3.4: ${alg} signatures are raw r‖s of ${2 * size} bytes, never DER`, () => {
     assert.ok(verifies(alg, jwk, raw));
     assert.not(verifies(alg, jwk, sign(hash, Buffer.from(MESSAGE), privateKey)));
     const padded = Buffer.concat([Buffer.alloc(1), r, Buffer.alloc(1), s]);
@@ -84,21 +84,19 @@ for (const { alg, namedCurve, hash, size, order } of CURVES) {
   });
 
   test(`${alg}: r or s that is zero, the order or above it never verifies`, () => {
-    const edges = [0n, order, order + 1n, (1n << BigInt(8 * size)) - 1n].map((n) =>
-      octets(n, size),
-    );
+    const edges = [0n, order, order + 1n, (1n << BigInt(8 * size)) - 1n].map((n) => bytes(n, size));
     for (const edge of edges) {
       assert.not(verifies(alg, jwk, Buffer.concat([edge, s])));
       assert.not(verifies(alg, jwk, Buffer.concat([r, edge])));
       for (const other of edges) assert.not(verifies(alg, jwk, Buffer.concat([edge, other])));
     }
     if (alg === 'ES512') {
-      // Only these 66 octets have room for a second spelling of the same numbers modulo the order.
-      const again = [r, s].map((part) => octets(BigInt(`0x${part.toString('hex')}`) + order, size));
+      // Only these 66 bytes have room for a second spelling of the same numbers modulo the order.
+      const again = [r, s].map((part) => bytes(BigInt(`0x${part.toString('hex')}`) + order, size));
       assert.not(verifies(alg, jwk, Buffer.concat([again[0]!, s])));
       assert.not(verifies(alg, jwk, Buffer.concat([r, again[1]!])));
     }
-    const one = octets(1n, size);
+    const one = bytes(1n, size);
     assert.not(verifies(alg, jwk, Buffer.concat([one, one])));
   });
 
@@ -123,7 +121,7 @@ test('a signature by another key does not verify', () => {
   assert.not(verifies('ES256', jwkOf(mine!.publicKey), signature));
 });
 
-test('RFC 7518 §3.5: PS256 verifies only with a salt of 32 octets, RS256 only without one', () => {
+test('RFC 7518 §3.5: PS256 verifies only with a salt of 32 bytes, RS256 only without one', () => {
   const { publicKey, privateKey } = newKeyPair('rsa', { modulusLength: 2048 });
   const jwk = jwkOf(publicKey);
   const pss = (saltLength: number): Buffer =>
@@ -148,11 +146,11 @@ test('RFC 8017 §8: RSA signatures of another length, zero, one or above the mod
   const value =
     BigInt(`0x${good.toString('hex')}`) +
     BigInt(`0x${Buffer.from(jwk['n']!, 'base64url').toString('hex')}`);
-  const shifted = octets(value, 257);
+  const shifted = bytes(value, 257);
   const bad = [
     Buffer.alloc(0),
     Buffer.alloc(256),
-    octets(1n, 256),
+    bytes(1n, 256),
     Buffer.alloc(256, 0xff),
     shifted,
   ];
@@ -173,7 +171,7 @@ test('RFC 8032 §5.1.7: an Ed25519 signature whose s is not reduced does not ver
   const { publicKey, privateKey } = newKeyPair('ed25519');
   const signature = sign(null, Buffer.from(MESSAGE), privateKey);
   const s = BigInt(`0x${Buffer.from(signature.subarray(32)).reverse().toString('hex')}`);
-  const grown = octets(s + ed25519.Point.Fn.ORDER, 32).reverse();
+  const grown = bytes(s + ed25519.Point.Fn.ORDER, 32).reverse();
   const jwk = jwkOf(publicKey);
   for (const alg of ['EdDSA', 'Ed25519']) {
     assert.ok(verifies(alg, jwk, signature));

@@ -9,7 +9,7 @@ import { Driver, type Ports } from './driver.ts';
 
 const WEB = { method: 'POST', target: '/', contentType: 'application/jose+json', body: '{}' };
 const OWN: WebResponse = { status: 200, headers: [], body: 'own', route: 'none' };
-const WRITE: Effect = { kind: 'persist', records: [], forget: [], facts: new Map() };
+const WRITE: Effect = { kind: 'persist', records: [], forget: [], metadata: new Map() };
 
 interface Played {
   readonly driver: Driver;
@@ -102,15 +102,15 @@ test('votes that are not beside the key are told to nobody, and everything else 
       asked.push('signature');
       return { note: '', signatures: [] };
     },
-    besideKey: () => undefined,
-    keepBesideKey: async () => {
+    voteFile: () => undefined,
+    writeVoteFile: async () => {
       if (!isKept) throw new Error('read-only');
     },
   };
   const play = (input: Input): readonly Effect[] => {
     if (input.kind === 'poll-asked') {
-      const tell: Effect = { kind: 'tell', exchange: input.exchange, page: 'votes' };
-      return [{ ...WRITE, besideKey: 'a 1' }, tell, poll, { kind: 'sign-log', order }];
+      const tell: Effect = { kind: 'reply', exchange: input.exchange, page: 'votes' };
+      return [{ ...WRITE, sidecar: 'a 1' }, tell, poll, { kind: 'sign-log', order }];
     }
     if (input.kind !== 'request') return [];
     return [WRITE, { kind: 'respond', request: input.request, response: OWN }];

@@ -2,7 +2,6 @@
 // effects in order, and brings results back as inputs. Invariant: one step at a time; whatever the
 // outside sees goes through the effect log. Never here: decisions, HTTP, SQL.
 
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import {
   type Effect,
   type EffectOf,
@@ -17,11 +16,12 @@ import type {
   ValidationRequest,
   ValidationResult,
 } from '../../core/contract/validation.ts';
+import type { RecordKey } from '../../core/crdt/record.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { Node } from '../../core/node.ts';
-import type { RecordKey } from '../../core/record/record.ts';
 import { InFlight } from '../in-flight.ts';
 import type { Store } from '../store/store.ts';
 import { EffectLog } from './effect-log.ts';
@@ -40,9 +40,9 @@ export interface LogKey {
   /** At once: it takes some milliseconds. */
   readonly sign: (order: LogOrder) => SignedLog;
   /** What the file says now; undefined when there is none. */
-  readonly besideKey: () => string | undefined;
+  readonly voteFile: () => string | undefined;
   /** Writes the file; durable when the promise settles. */
-  readonly keepBesideKey: (text: string) => Promise<void>;
+  readonly writeVoteFile: (text: string) => Promise<void>;
 }
 
 /** What the driver has others do. */
@@ -104,7 +104,7 @@ export class Driver {
       ports.store,
       (seconds) => ports.watch.commit(seconds),
       (error) => this.#fail(error),
-      (text) => this.#logKey.keepBesideKey(text).catch((error) => this.#keepSecret(error)),
+      (text) => this.#logKey.writeVoteFile(text).catch((error) => this.#keepSecret(error)),
     );
     this.submit({ kind: 'boot' });
   }
@@ -135,7 +135,7 @@ export class Driver {
   /** Answers a peer's ask, after its push is merged. Rejects with an ExchangeFault. */
   asked(from: string, ask: Json, push: Json | null): Promise<Json> {
     return this.#exchanges.open((exchange) => {
-      this.submit({ kind: 'asked', exchange, from, ask, push });
+      this.submit({ kind: 'sync-request', exchange, from, ask, push });
     });
   }
 
@@ -159,7 +159,7 @@ export class Driver {
 
   /** A node that holds the CA's key has called us. */
   introduced(descriptor: NodeDescriptor): void {
-    this.submit({ kind: 'introduced', url: null, descriptor });
+    this.submit({ kind: 'handshake', url: null, descriptor });
   }
 
   /**
@@ -170,7 +170,7 @@ export class Driver {
     if (this.#stopped) return Promise.resolve(undefined);
     return new Promise((resolve) => {
       const request = this.#open.add(resolve);
-      this.submit({ kind: 'administer', request, command, ...(by !== undefined && { by }) });
+      this.submit({ kind: 'command', request, command, ...(by !== undefined && { by }) });
     });
   }
 
@@ -240,16 +240,16 @@ export class Driver {
         return;
       case 'mark':
         return;
-      case 'tell':
+      case 'reply':
         this.#log.visible(() => {
           if (this.#isSecret && this.#polls.has(effect.exchange)) return;
           this.#exchanges.answer(effect.exchange, effect.page);
         });
         return;
-      case 'ask':
+      case 'send-sync':
       case 'relay':
       case 'redeem':
-      case 'introduce':
+      case 'send-handshake':
       case 'poll':
         if (goesAhead(effect)) this.#call(effect);
         else {

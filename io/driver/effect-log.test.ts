@@ -1,7 +1,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record } from '../../core/record/record.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import { MemoryStore, memoryDisk } from '../store/memory.ts';
 import type { Batch, Store } from '../store/store.ts';
 import { batchOf, sampleRecord } from '../store/testing/samples.contract.ts';
@@ -14,7 +14,7 @@ interface Commit {
 }
 
 /** A store whose commits end when the test says so, and a log on it. */
-function rig(keepBesideKey?: (text: string) => Promise<void>): {
+function rig(writeVoteFile?: (text: string) => Promise<void>): {
   log: EffectLog;
   commits: Commit[];
   seen: string[];
@@ -30,14 +30,14 @@ function rig(keepBesideKey?: (text: string) => Promise<void>): {
     { commit } as Store,
     () => {},
     (error) => failures.push(error),
-    keepBesideKey,
+    writeVoteFile,
   );
   return { log, commits, seen: [], failures };
 }
 
 function change(id: string): Parameters<EffectLog['persist']>[0] {
   const record: Record = { kind: 'order', id, fields: {}, dot: { origin: 'n', seq: 1 } };
-  return { records: [record], forget: [], facts: new Map() };
+  return { records: [record], forget: [], metadata: new Map() };
 }
 
 test('after a failed commit nothing becomes visible any more, and it is told once', async () => {
@@ -77,7 +77,7 @@ test('what goes beside the key of the log is there before anything shows it, in 
     written.push(text);
     return new Promise((done) => ends.push(done));
   });
-  log.persist({ ...change('a'), besideKey: 'a' });
+  log.persist({ ...change('a'), sidecar: 'a' });
   log.visible(() => seen.push('a'));
   await turn();
   assert.equal(written, [], 'the database comes first');

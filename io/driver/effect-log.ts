@@ -4,17 +4,17 @@
 // Invariant: an action given after a change runs only once that change is durable; actions run in
 // the order given. After a failed commit nothing runs any more.
 
-import { keyText, type Record, type RecordKey } from '../../core/record/record.ts';
-import type { Facts } from '../../core/replica/facts.ts';
+import type { Metadata } from '../../core/crdt/metadata.ts';
+import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import type { Batch, Store } from '../store/store.ts';
 
 /** Changes of one step: what a persist effect carries. */
 export interface Changes {
   readonly records: readonly Record[];
   readonly forget: readonly RecordKey[];
-  readonly facts: Facts;
+  readonly metadata: Metadata;
   readonly local?: readonly Record[];
-  readonly besideKey?: string | undefined;
+  readonly sidecar?: string | undefined;
 }
 
 type Action = () => void;
@@ -25,11 +25,11 @@ export class EffectLog {
   readonly #fail: (error: unknown) => void;
   /** While a file is being written: the last commit that waits for it. */
   #keeping: Promise<void> | undefined;
-  readonly #keepBesideKey: ((text: string) => Promise<void>) | undefined;
+  readonly #writeVoteFile: ((text: string) => Promise<void>) | undefined;
   /** Changes not yet handed to the store, in order, and what waits for them. */
   #gathered: Batch[] = [];
   /** What the file beside the log's key has to say of them. */
-  #besideKey: string | undefined;
+  #sidecar: string | undefined;
   #afterGathered: Action[] = [];
   /** What waits for each commit under way, oldest first. */
   readonly #flights: Action[][] = [];
@@ -42,19 +42,19 @@ export class EffectLog {
     store: Store,
     committedIn: (seconds: number) => void,
     fail: (error: unknown) => void,
-    keepBesideKey?: (text: string) => Promise<void>,
+    writeVoteFile?: (text: string) => Promise<void>,
   ) {
-    this.#keepBesideKey = keepBesideKey;
+    this.#writeVoteFile = writeVoteFile;
     this.#store = store;
     this.#committedIn = committedIn;
     this.#fail = fail;
   }
 
   /** Appends changes. They are committed together with what else this turn of the loop brings. */
-  persist({ records, forget, facts, local, besideKey }: Changes): void {
+  persist({ records, forget, metadata, local, sidecar }: Changes): void {
     const all = local === undefined ? records : [...records, ...local];
-    this.#gathered.push({ records: all, forget, meta: facts });
-    this.#besideKey = besideKey ?? this.#besideKey;
+    this.#gathered.push({ records: all, forget, meta: metadata });
+    this.#sidecar = sidecar ?? this.#sidecar;
     this.#schedule();
   }
 
@@ -106,13 +106,13 @@ export class EffectLog {
   #commit(): void {
     if (this.#failed || this.#gathered.length === 0) return;
     const batch = joinBatches(this.#gathered);
-    const besideKey = this.#besideKey;
-    this.#besideKey = undefined;
+    const sidecar = this.#sidecar;
+    this.#sidecar = undefined;
     this.#flights.push(this.#afterGathered);
     this.#gathered = [];
     this.#afterGathered = [];
     const startedMs = performance.now();
-    const committed = this.#durable(batch, besideKey);
+    const committed = this.#durable(batch, sidecar);
     committed.then(
       () => {
         if (this.#keeping === committed) this.#keeping = undefined;
@@ -124,12 +124,12 @@ export class EffectLog {
   }
 
   /** The database first, then the file beside the log's key; no later commit overtakes it. */
-  #durable(batch: Batch, besideKey: string | undefined): Promise<void> {
+  #durable(batch: Batch, sidecar: string | undefined): Promise<void> {
     const committed = this.#store.commit(batch);
-    if (besideKey === undefined && this.#keeping === undefined) return committed;
+    if (sidecar === undefined && this.#keeping === undefined) return committed;
     const both = Promise.all([committed, this.#keeping]);
     this.#keeping = both.then(() => {
-      return besideKey === undefined ? undefined : this.#keepBesideKey?.(besideKey);
+      return sidecar === undefined ? undefined : this.#writeVoteFile?.(sidecar);
     });
     return this.#keeping;
   }

@@ -2,9 +2,9 @@
 // Invariant: every call ends in exactly one input, with the answer or with the reason why there is
 // none.
 
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import type { EffectOf, Relayed } from '../../core/contract/effect.ts';
 import type { Input, Unanswered } from '../../core/contract/input.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { Json } from '../../core/lib/json.ts';
 
 /**
@@ -12,7 +12,7 @@ import type { Json } from '../../core/lib/json.ts';
  * says why there is no answer. `page`, `answer` are what the peer's core told.
  */
 export interface PeerPort {
-  readonly ask: (effect: EffectOf<'ask'>) => Promise<Json>;
+  readonly ask: (effect: EffectOf<'send-sync'>) => Promise<Json>;
   readonly introduce: (url: string) => Promise<NodeDescriptor>;
   /** The answer to a request that is handed on, or why there is none. */
   readonly relay: (effect: EffectOf<'relay'>) => Promise<Relayed | Unanswered>;
@@ -23,14 +23,14 @@ export interface PeerPort {
   readonly members: (effect: EffectOf<'members'>) => void;
 }
 
-export type PeerCall = EffectOf<'ask' | 'relay' | 'redeem' | 'introduce' | 'poll'>;
+export type PeerCall = EffectOf<'send-sync' | 'relay' | 'redeem' | 'send-handshake' | 'poll'>;
 
 /** What comes of a call, as an input; never rejects. */
 export async function answerTo(effect: PeerCall, peers: PeerPort): Promise<Input> {
   try {
     switch (effect.kind) {
-      case 'ask':
-        return { kind: 'told', from: effect.peer, page: await peers.ask(effect) };
+      case 'send-sync':
+        return { kind: 'sync-response', from: effect.peer, page: await peers.ask(effect) };
       case 'relay': {
         const { request, peer } = effect;
         const answer = await peers.relay(effect);
@@ -47,15 +47,15 @@ export async function answerTo(effect: PeerCall, peers: PeerPort): Promise<Input
         if (typeof told === 'string') return { kind: 'unpolled', peer, question, why: told };
         return { kind: 'polled', from: peer, question, answer: told.answer };
       }
-      case 'introduce': {
+      case 'send-handshake': {
         const descriptor = await peers.introduce(effect.url);
-        return { kind: 'introduced', url: effect.url, descriptor };
+        return { kind: 'handshake', url: effect.url, descriptor };
       }
     }
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     switch (effect.kind) {
-      case 'ask':
+      case 'send-sync':
         return { kind: 'unreachable', peer: effect.peer, reason };
       case 'relay':
         return { kind: 'unrelayed', request: effect.request, peer: effect.peer, why: 'lost' };
@@ -63,8 +63,8 @@ export async function answerTo(effect: PeerCall, peers: PeerPort): Promise<Input
         return { kind: 'unredeemed', request: effect.request, reason };
       case 'poll':
         return { kind: 'unpolled', peer: effect.peer, question: effect.question, why: 'lost' };
-      case 'introduce':
-        return { kind: 'unintroduced', url: effect.url, reason };
+      case 'send-handshake':
+        return { kind: 'handshake-failed', url: effect.url, reason };
     }
   }
 }

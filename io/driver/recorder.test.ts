@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Input } from '../../core/contract/input.ts';
+import { emptyReplica } from '../../core/crdt/replica.ts';
 import { Node, type NodeOptions } from '../../core/node.ts';
-import { emptyReplica } from '../../core/replica/replica.ts';
 import { createPrimitives } from '../crypto/primitives.ts';
-import { readCapsuleLine } from './capsule.ts';
 import { recordedNode } from './recorder.ts';
+import { readRecordingLine } from './recording.ts';
 
 const SECRET = new TextEncoder().encode('an HMAC key of thirty-two octets');
 const NONCE_KEY = new TextEncoder().encode('the key under which nonces stand');
@@ -100,7 +100,7 @@ test('keys are not written, and the file is for its owner', ({ dir, log }) => {
   door.step(NOW, { kind: 'configure', policy: OPTIONS.policy });
   const secret = Buffer.from(SECRET).toString('base64url');
   const command = { kind: 'create-eab', kid: 'new', secret, isShared: false } as const;
-  door.step(NOW, { kind: 'administer', request: 2, command });
+  door.step(NOW, { kind: 'command', request: 2, command });
   const [name = ''] = readdirSync(dir);
   assert.is(name, '20300102T030405Z-b1.capsule');
   assert.is(statSync(join(dir, name)).mode & 0o077, 0);
@@ -110,7 +110,7 @@ test('keys are not written, and the file is for its owner', ({ dir, log }) => {
       assert.not.ok(text.includes(Buffer.from(key).toString(form)));
     }
   }
-  const lines = text.trimEnd().split('\n').map(readCapsuleLine);
+  const lines = text.trimEnd().split('\n').map(readRecordingLine);
   assert.equal(
     lines.map(({ line }) => line),
     ['node', 'input', 'done', 'input', 'done', 'input', 'done'],
@@ -127,11 +127,11 @@ test('the input that the core dies of is in the file, and so is why', ({ dir, lo
 });
 
 test('a capsule ends at its greatest size, on a whole step', ({ dir, said, log }) => {
-  const { door } = recordedNode(OPTIONS, { dir, name: 'b1', log, maxOctets: 4000 }, MOMENT);
+  const { door } = recordedNode(OPTIONS, { dir, name: 'b1', log, maxBytes: 4000 }, MOMENT);
   for (let i = 0; i < 100; i++) door.step(NOW, NONCE);
   const text = readFileSync(join(dir, readdirSync(dir)[0]!), 'utf8');
   assert.ok(text.length > 4000 && text.length < 6000, `${text.length}`);
-  const lines = text.trimEnd().split('\n').map(readCapsuleLine);
+  const lines = text.trimEnd().split('\n').map(readRecordingLine);
   assert.equal(
     lines.slice(-2).map(({ line }) => line),
     ['done', 'full'],

@@ -12,24 +12,24 @@ import type { Primitives } from '../../core/contract/primitives.ts';
 import type { Now } from '../../core/lib/time.ts';
 import { Node, type NodeOptions } from '../../core/node.ts';
 import {
-  CAPSULE_FORMAT,
-  type CapsuleLine,
-  capsuleText,
   digestEffects,
   inputWithoutKeys,
+  RECORDING_FORMAT,
+  type RecordingLine,
+  recordingText,
   withoutKeys,
-} from './capsule.ts';
+} from './recording.ts';
 
 export interface RecorderOptions {
   readonly dir: string;
   /** Names this process among all: part of the file's name. */
   readonly name: string;
-  /** A capsule ends when it has so many octets. */
-  readonly maxOctets?: number;
+  /** A capsule ends when it has so many bytes. */
+  readonly maxBytes?: number;
   readonly log: (message: string, fields: { readonly [name: string]: string }) => void;
 }
 
-const MAX_OCTETS = 256 * 1024 * 1024;
+const MAX_BYTES = 256 * 1024 * 1024;
 /** Capsules kept in a directory, the new one included; the oldest are removed. */
 const MAX_CAPSULES = 8;
 const NAME = /^\d{8}T\d{6}Z-[0-9a-f]+\.capsule$/;
@@ -51,7 +51,7 @@ export function recordedNode(
   const keyed: Uint8Array[] = [];
   const node = new Node({ ...options, primitives: listening(options.primitives, keyed) });
   const { primitives: _, ...making } = options;
-  file.write({ line: 'node', format: CAPSULE_FORMAT, making: withoutKeys(making) });
+  file.write({ line: 'node', format: RECORDING_FORMAT, making: withoutKeys(making) });
   return { node, door: { step: (now, input) => record(file, node, keyed, now, input) } };
 }
 
@@ -99,13 +99,13 @@ function listening(primitives: Primitives, keyed: Uint8Array[]): Primitives {
 }
 
 function open(options: RecorderOptions, nowMs: number): CapsuleFile | undefined {
-  const { dir, name, log, maxOctets = MAX_OCTETS } = options;
+  const { dir, name, log, maxBytes = MAX_BYTES } = options;
   const moment = new Date(nowMs).toISOString().replace(/[-:]|\.\d+/g, '');
   const path = join(dir, `${moment}-${name}.capsule`);
   try {
     mkdirSync(dir, { recursive: true, mode: 0o700 });
     for (const old of capsulesIn(dir).slice(0, 1 - MAX_CAPSULES)) unlinkSync(join(dir, old));
-    const file = new CapsuleFile(openSync(path, 'wx', 0o600), maxOctets, (reason) => {
+    const file = new CapsuleFile(openSync(path, 'wx', 0o600), maxBytes, (reason) => {
       log('recording ended', { file: path, reason });
     });
     log('recording', { file: path });
@@ -124,14 +124,14 @@ function capsulesIn(dir: string): string[] {
 }
 
 class CapsuleFile {
-  readonly #maxOctets: number;
+  readonly #maxBytes: number;
   readonly #ended: (reason: string) => void;
   #descriptor: number | undefined;
-  #octets = 0;
+  #bytes = 0;
 
-  constructor(descriptor: number, maxOctets: number, ended: (reason: string) => void) {
+  constructor(descriptor: number, maxBytes: number, ended: (reason: string) => void) {
     this.#descriptor = descriptor;
-    this.#maxOctets = maxOctets;
+    this.#maxBytes = maxBytes;
     this.#ended = ended;
   }
 
@@ -139,12 +139,12 @@ class CapsuleFile {
     return this.#descriptor !== undefined;
   }
 
-  write(line: CapsuleLine): void {
+  write(line: RecordingLine): void {
     if (this.#descriptor === undefined) return;
     try {
-      this.#octets += writeSync(this.#descriptor, capsuleText(line));
-      if (this.#octets < this.#maxOctets || line.line === 'input') return;
-      writeSync(this.#descriptor, capsuleText({ line: 'full' }));
+      this.#bytes += writeSync(this.#descriptor, recordingText(line));
+      if (this.#bytes < this.#maxBytes || line.line === 'input') return;
+      writeSync(this.#descriptor, recordingText({ line: 'full' }));
       this.#end('the recording reached its maximum size');
     } catch (error) {
       this.#end(String(error));

@@ -33,7 +33,7 @@ const OUTLINES: readonly (readonly [outline: RegExp, kind: DerKind, label: strin
   [/^30 04/, 'encrypted key', 'ENCRYPTED PRIVATE KEY'],
   [/^30 03/, 'public key', 'PUBLIC KEY'],
 ];
-/** What need not be DER, by its first octets in hexadecimal. */
+/** What need not be DER, by its first bytes in hexadecimal. */
 const BEGINNINGS: readonly (readonly [beginning: RegExp, kind: DerKind])[] = [
   [/^30(?:8[1-4](?:..){1,4}|..)020103/, 'PKCS#12'],
   [/^30(?:8[1-4](?:..){1,4}|..)06092a864886f70d0107/, 'PKCS#7'],

@@ -8,7 +8,7 @@ import { hkdfSync } from 'node:crypto';
 /** The label under which the CA derives the secret of the cluster. */
 export const CLUSTER_SECRET_LABEL = 'akamu cluster secret v1';
 
-const SECRET_OCTETS = 32;
+const SECRET_BYTES = 32;
 const PURPOSES = {
   identity: 'akamu cluster identity exchange v1',
   'node keys': 'akamu cluster node key wrapping v1',
@@ -16,9 +16,9 @@ const PURPOSES = {
   settings: 'akamu cluster settings v1',
 } as const;
 
-/** 32 octets for one purpose. */
+/** 32 bytes for one purpose. */
 export function clusterKey(clusterSecret: Uint8Array, purpose: keyof typeof PURPOSES): Uint8Array {
-  if (clusterSecret.length !== SECRET_OCTETS) throw new RangeError('a cluster secret is 32 octets');
+  if (clusterSecret.length !== SECRET_BYTES) throw new RangeError('a cluster secret is 32 bytes');
   const info = PURPOSES[purpose];
-  return new Uint8Array(hkdfSync('sha256', clusterSecret, '', info, SECRET_OCTETS));
+  return new Uint8Array(hkdfSync('sha256', clusterSecret, '', info, SECRET_BYTES));
 }

@@ -2,9 +2,9 @@
 // Invariant: what comes out is bounded, well-formed and vouched for by the signing key it names.
 // Never here: whether that node is a member.
 
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { fromBase64Url } from '../../core/lib/bytes.ts';
-import { KEM_PUBLIC_OCTETS } from '../crypto/ml-kem.ts';
+import { KEM_PUBLIC_BYTES } from '../crypto/ml-kem.ts';
 import { nodeIdOf, readNodeCertificate, vouchesFor } from './node-certificate.ts';
 import { NODE_ID } from './node-id.ts';
 
@@ -30,11 +30,11 @@ export function readDescriptor(json: unknown): NodeDescriptor | { readonly fault
   if (typeof madeMs !== 'number' || !isTime(madeMs)) {
     return { fault: '"madeMs" is not a time in whole seconds' };
   }
-  const kemPublicKey = octets(kem, KEM_PUBLIC_OCTETS * 2);
-  if (kemPublicKey?.length !== KEM_PUBLIC_OCTETS) {
-    return { fault: `"kem" is not ${KEM_PUBLIC_OCTETS} bytes in base64url` };
+  const kemPublicKey = bytes(kem, KEM_PUBLIC_BYTES * 2);
+  if (kemPublicKey?.length !== KEM_PUBLIC_BYTES) {
+    return { fault: `"kem" is not ${KEM_PUBLIC_BYTES} bytes in base64url` };
   }
-  const der = octets(certificate, MAX_CERTIFICATE_LENGTH);
+  const der = bytes(certificate, MAX_CERTIFICATE_LENGTH);
   if (der === undefined) return { fault: '"certificate" is not a certificate in base64url' };
   try {
     if (nodeIdOf(readNodeCertificate(der).spki) !== node) {
@@ -62,7 +62,7 @@ function isTime(ms: number): boolean {
   return Number.isSafeInteger(ms) && ms >= 0 && ms <= MAX_MADE_MS && ms % 1000 === 0;
 }
 
-function octets(text: unknown, mostCharacters: number): Uint8Array | undefined {
-  if (typeof text !== 'string' || text.length > mostCharacters) return undefined;
+function bytes(text: unknown, maxCharacters: number): Uint8Array | undefined {
+  if (typeof text !== 'string' || text.length > maxCharacters) return undefined;
   return fromBase64Url(text);
 }

@@ -8,9 +8,9 @@ import { type Kem, ML_KEM_768_OID, mlKem768 } from '../crypto/ml-kem.ts';
 export interface KemSuite {
   readonly kem: Kem;
   readonly kemOid: string;
-  readonly ciphertextOctets: number;
+  readonly ciphertextBytes: number;
   /** Length of the key-encryption key, and of the content key as well. */
-  readonly keyOctets: number;
+  readonly keyBytes: number;
   readonly wrapOid: string;
   readonly wrapCipher: 'id-aes128-wrap' | 'id-aes256-wrap';
   readonly contentOid: string;
@@ -20,8 +20,8 @@ export interface KemSuite {
 export const ML_KEM_768: KemSuite = {
   kem: mlKem768,
   kemOid: ML_KEM_768_OID,
-  ciphertextOctets: 1088,
-  keyOctets: 32,
+  ciphertextBytes: 1088,
+  keyBytes: 32,
   wrapOid: '2.16.840.1.101.3.4.1.45',
   wrapCipher: 'id-aes256-wrap',
   contentOid: '2.16.840.1.101.3.4.1.46',

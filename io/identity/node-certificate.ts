@@ -30,7 +30,7 @@ import { keyIdentifier } from './kem.ts';
 const ECDSA_SHA256 = sequence(objectIdentifier('1.2.840.10045.4.3.2'));
 /** A SubjectPublicKeyInfo of P-256 with an uncompressed point: what stands before the point. */
 const P256_SPKI_HEAD = Buffer.from('3059301306072a8648ce3d020106082a8648ce3d030107034200', 'hex');
-const P256_SPKI_OCTETS = 91;
+const P256_SPKI_BYTES = 91;
 /** RFC 5280 §4.1.2.5: there is no date of expiry. */
 const NO_EXPIRY_MS = Date.UTC(9999, 11, 31, 23, 59, 59);
 
@@ -49,7 +49,7 @@ export interface NodeCertificate {
   readonly keyId: Uint8Array;
 }
 
-/** The first 20 octets of SHA-256 over the SubjectPublicKeyInfo, base64url. */
+/** The first 20 bytes of SHA-256 over the SubjectPublicKeyInfo, base64url. */
 export function nodeIdOf(spki: Uint8Array): string {
   return toBase64Url(hash('sha256', spki, 'buffer').subarray(0, 20));
 }
@@ -132,7 +132,7 @@ function partsOf(der: Uint8Array): CertificateParts {
   for (let skipped = 0; skipped < 6; skipped++) fields.any('a field');
   const spki = fields.next(TAG.sequence, 'the public key').bytes;
   const isP256 =
-    spki.length === P256_SPKI_OCTETS &&
+    spki.length === P256_SPKI_BYTES &&
     equalBytes(spki.subarray(0, P256_SPKI_HEAD.length), P256_SPKI_HEAD) &&
     spki[P256_SPKI_HEAD.length] === 4;
   if (!isP256) throw new Error("the certificate's key is not P-256");

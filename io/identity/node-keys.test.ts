@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { fromBase64Url, toBase64Url, toHex } from '../../core/lib/bytes.ts';
 import { readDescriptor } from './descriptor.ts';
 import {
@@ -56,8 +56,8 @@ test('one wrapped key does not open in the place of the other', () => {
 });
 
 test('the secrets are not in the facts', () => {
-  const octets = [...facts().values()].map((fact) => fact.split('.').at(-1)!);
-  const all = octets.map((text) => Buffer.from(text, 'base64url').toString('hex')).join();
+  const bytes = [...facts().values()].map((fact) => fact.split('.').at(-1)!);
+  const all = bytes.map((text) => Buffer.from(text, 'base64url').toString('hex')).join();
   // PKCS#8 holds the public point as well, which is no secret; the scalar stands before it.
   const scalar = toHex(KEYS.signing).slice(72, 136);
   for (const secret of [scalar, toHex(KEYS.kemSeeds[0]!)]) {
@@ -130,13 +130,13 @@ test('a descriptor in which anything is changed is refused with a reason', () =>
   }
 });
 
-test('any octet of a certificate that is changed is refused', () => {
+test('any byte of a certificate that is changed is refused', () => {
   const der = fromBase64Url(KEYS.descriptor.certificate)!;
   for (let i = 0; i < der.length; i++) {
     const changed = der.slice();
     changed[i]! ^= 0x01;
     const found = readDescriptor({ ...KEYS.descriptor, certificate: toBase64Url(changed) });
-    assert.ok('fault' in found, `octet ${i}`);
+    assert.ok('fault' in found, `byte ${i}`);
   }
 });
 

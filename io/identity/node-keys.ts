@@ -12,9 +12,9 @@ import {
   type KeyObject,
   randomBytes,
 } from 'node:crypto';
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { concatBytes, fromBase64Url, toBase64Url, toUtf8 } from '../../core/lib/bytes.ts';
-import { KEM_SEED_OCTETS, mlKem768 } from '../crypto/ml-kem.ts';
+import { KEM_SEED_BYTES, mlKem768 } from '../crypto/ml-kem.ts';
 import { OperatorError } from '../operator-error.ts';
 import { clusterKey } from './cluster-key.ts';
 import { readDescriptor } from './descriptor.ts';
@@ -23,7 +23,7 @@ import { makeNodeCertificate, nodeIdOf } from './node-certificate.ts';
 export interface NodeKeys {
   /** Private signing key, PKCS#8 DER. */
   readonly signing: Uint8Array;
-  /** FIPS 203 seeds (d‖z, 64 octets): the present KEM key, then the one before it, if any. */
+  /** FIPS 203 seeds (d‖z, 64 bytes): the present KEM key, then the one before it, if any. */
   readonly kemSeeds: readonly Uint8Array[];
   /** How others know us. */
   readonly descriptor: NodeDescriptor;
@@ -35,8 +35,8 @@ type FactName = (typeof NODE_KEY_FACTS)[number];
 /** The facts by name. The first two hold secrets, wrapped. */
 export type NodeKeyFacts = ReadonlyMap<FactName, string>;
 
-const NONCE_OCTETS = 12;
-const TAG_OCTETS = 16;
+const NONCE_BYTES = 12;
+const TAG_BYTES = 16;
 const WRAPPED = /^v1\.([A-Za-z0-9_-]{27})\.([A-Za-z0-9_-]{40,1000})$/;
 
 /** A fact that cannot be used; the message names it and what to do. */
@@ -57,12 +57,12 @@ export class NodeKeyError extends OperatorError {
 /** Fresh keys: a new node. `nowMs` is Unix ms. */
 export function makeNodeKeys(url: string, nowMs: number): NodeKeys {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  return describe(privateKey, [new Uint8Array(randomBytes(KEM_SEED_OCTETS))], url, nowMs);
+  return describe(privateKey, [new Uint8Array(randomBytes(KEM_SEED_BYTES))], url, nowMs);
 }
 
 /** The same node with a new KEM key; what was sealed to the old one still opens. */
 export function rotateKemKey(keys: NodeKeys, nowMs: number): NodeKeys {
-  const seeds = [new Uint8Array(randomBytes(KEM_SEED_OCTETS)), keys.kemSeeds[0]!];
+  const seeds = [new Uint8Array(randomBytes(KEM_SEED_BYTES)), keys.kemSeeds[0]!];
   return describe(signingKeyOf(keys), seeds, keys.descriptor.url, laterThan(keys, nowMs));
 }
 
@@ -131,7 +131,7 @@ function laterThan({ descriptor }: NodeKeys, nowMs: number): number {
 }
 
 function wrap(key: Uint8Array, fact: FactName, node: string, secret: Uint8Array): string {
-  const nonce = randomBytes(NONCE_OCTETS);
+  const nonce = randomBytes(NONCE_BYTES);
   const cipher = createCipheriv('aes-256-gcm', key, nonce).setAAD(wrappedFor(fact, node));
   const sealed = Buffer.concat([nonce, cipher.update(secret), cipher.final(), cipher.getAuthTag()]);
   return `v1.${node}.${sealed.toString('base64url')}`;
@@ -143,11 +143,11 @@ function unwrap(key: Uint8Array, fact: FactName, node: string, text: string): Ui
   if (sealed === undefined) throw new NodeKeyError(fact, 'it is malformed');
   if (owner !== node) throw new NodeKeyError(fact, `it belongs to node ${owner}, not to ${node}`);
   try {
-    const nonce = sealed.subarray(0, NONCE_OCTETS);
-    const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_OCTETS })
+    const nonce = sealed.subarray(0, NONCE_BYTES);
+    const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES })
       .setAAD(wrappedFor(fact, node))
-      .setAuthTag(sealed.subarray(-TAG_OCTETS));
-    const secret = decipher.update(sealed.subarray(NONCE_OCTETS, -TAG_OCTETS));
+      .setAuthTag(sealed.subarray(-TAG_BYTES));
+    const secret = decipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES));
     decipher.final();
     return new Uint8Array(secret);
   } catch {
@@ -178,11 +178,11 @@ function readDescriptorFact(text: string): NodeDescriptor {
   return descriptor;
 }
 
-function seedsOf(octets: Uint8Array): readonly Uint8Array[] {
-  const count = octets.length / KEM_SEED_OCTETS;
+function seedsOf(bytes: Uint8Array): readonly Uint8Array[] {
+  const count = bytes.length / KEM_SEED_BYTES;
   if (count !== 1 && count !== 2) throw new NodeKeyError('node-key/kem', 'its length is wrong');
   return Array.from({ length: count }, (_, i) =>
-    octets.slice(i * KEM_SEED_OCTETS, (i + 1) * KEM_SEED_OCTETS),
+    bytes.slice(i * KEM_SEED_BYTES, (i + 1) * KEM_SEED_BYTES),
   );
 }
 

@@ -4,7 +4,7 @@
 // with it; a copy that was broken off says so.
 
 import { hash } from 'node:crypto';
-import type { Selection } from '../../core/record/columns.ts';
+import type { Selection } from '../../core/crdt/columns.ts';
 import { type FoundRow, recordOf } from './row.ts';
 import type { Store } from './store.ts';
 

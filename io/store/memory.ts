@@ -3,8 +3,8 @@
 // Invariant: nothing handed in or out is shared with what is kept.
 
 import type { Loaded } from '../../core/contract/input.ts';
-import { meets, type Selection } from '../../core/record/columns.ts';
-import type { Record, RecordKey } from '../../core/record/record.ts';
+import { meets, type Selection } from '../../core/crdt/columns.ts';
+import type { Record, RecordKey } from '../../core/crdt/record.ts';
 import { isSatisfiable, recordOf, requireKey, requireLimit, requireMeta, rowOf } from './row.ts';
 import { type Batch, type Query, type Store, StoreError, type StoreStats } from './store.ts';
 

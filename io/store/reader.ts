@@ -20,7 +20,7 @@ export interface Reader {
 }
 
 /** Several tabs and scripts may ask at once; more are told to come again. */
-const MOST_WAITING = 32;
+const MAX_WAITING = 32;
 const IDLE_MS = 60_000;
 
 /** Asks one question after the other. Rejects with a `StoreError`. */
@@ -40,7 +40,7 @@ export class ReaderOnDemand implements Reader {
 
   rows(sql: string, values: readonly Cell[] = []): Promise<Rows> {
     if (this.#isClosed) return Promise.reject(new StoreError('closed'));
-    if (this.#waiting >= MOST_WAITING) return Promise.reject(new StoreError('overloaded'));
+    if (this.#waiting >= MAX_WAITING) return Promise.reject(new StoreError('overloaded'));
     clearTimeout(this.#idle);
     this.#waiting += 1;
     const answer = this.#last.then(() => this.#ask(sql, values));

@@ -2,12 +2,12 @@
 // select by, and its fields as JSON text.
 // Invariant: a row that was made here can be stored by every adapter; recordOf(rowOf(r)) equals r.
 
+import { takeFieldsText } from '../../core/crdt/canonical.ts';
+import { columnsOf, type Selection } from '../../core/crdt/columns.ts';
+import type { Record, RecordKey } from '../../core/crdt/record.ts';
+import { MAX_FIELDS_SIZE } from '../../core/crdt/schema.ts';
 import { assert } from '../../core/lib/assert.ts';
-import { takeFieldsText } from '../../core/record/canonical.ts';
-import { columnsOf, type Selection } from '../../core/record/columns.ts';
-import type { Record, RecordKey } from '../../core/record/record.ts';
-import { MAX_FIELDS_SIZE } from '../../core/record/schema.ts';
-import { mayDropTerms, searchTermsOf } from '../../core/record/search-terms.ts';
+import { mayDropTerms, searchTermsOf } from '../../core/object/search-terms.ts';
 import { StoreError } from './store.ts';
 
 export type Cell = string | number | null;
@@ -43,7 +43,7 @@ export const KEY_LIMITS = {
  * in. The row repeats some of them in its columns, and MariaDB takes 16 MiB at once.
  */
 export const MAX_FIELDS_BYTES = 6_291_456;
-// JSON writes a control character as six octets, and nothing as more.
+// JSON writes a control character as six bytes, and nothing as more.
 assert(6 * MAX_FIELDS_SIZE <= MAX_FIELDS_BYTES, 'what the core lets in can be stored');
 
 /** Most records a page may ask for. */

@@ -6,9 +6,9 @@
 import type { EffectOf } from '../../core/contract/effect.ts';
 import type { Loaded } from '../../core/contract/input.ts';
 import { LIMITS } from '../../core/contract/limits.ts';
+import type { Selection } from '../../core/crdt/columns.ts';
+import type { Record, RecordKey } from '../../core/crdt/record.ts';
 import { assert } from '../../core/lib/assert.ts';
-import type { Selection } from '../../core/record/columns.ts';
-import type { Record, RecordKey } from '../../core/record/record.ts';
 import { OperatorError } from '../operator-error.ts';
 
 /** Changes that become durable together. Applied in this order: records, forget, meta. */
@@ -28,8 +28,8 @@ export type Query = Pick<EffectOf<'load'>, 'keys' | 'selections' | 'ranges'>;
  * Most requests that may wait for a database: more than the core lets wait, with its exchanges. So a
  * flood of requests is refused one by one, and does not look like a database that has failed.
  */
-export const MOST_WAITING = 16_384;
-assert(MOST_WAITING > 1.5 * LIMITS.parkedInputs, 'what the core lets wait can wait here');
+export const MAX_WAITING = 16_384;
+assert(MAX_WAITING > 1.5 * LIMITS.parkedInputs, 'what the core lets wait can wait here');
 
 /** What the store has done since it was opened. */
 export interface StoreStats {

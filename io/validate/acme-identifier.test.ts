@@ -23,7 +23,7 @@ test('every cut of a certificate is refused with a DerError', () => {
   }
 });
 
-test('every flipped octet is read or refused, never anything else', () => {
+test('every flipped byte is read or refused, never anything else', () => {
   for (let index = 0; index < good.length; index++) {
     for (const mask of [0x01, 0x80, 0xff]) {
       const damaged = Buffer.from(good);
@@ -48,7 +48,7 @@ test('X.690 §10.1: indefinite, padded and oversized lengths are refused', () =>
   }
 });
 
-test('octets after the certificate are refused', () => {
+test('bytes after the certificate are refused', () => {
   assert.throws(() => readChallengeCertificate(Buffer.concat([good, Buffer.of(0)])), /trailing/);
 });
 

@@ -1,5 +1,5 @@
 // The three things RFC 8737 §3 asks of a challenge certificate and node:crypto cannot tell: its
-// subject alternative names octet for octet, the acmeIdentifier extension, and whether issuer and
+// subject alternative names byte for byte, the acmeIdentifier extension, and whether issuer and
 // subject are the same. Invariant: nothing but DER is read.
 
 import { equalBytes } from '../../core/lib/bytes.ts';
@@ -8,7 +8,7 @@ import { TAG } from '../crypto/der.ts';
 import { childrenOf, readDer } from '../crypto/der-reader.ts';
 
 export interface GeneralName {
-  /** The identifier octet: 0x82 dNSName, 0x87 iPAddress (RFC 5280 §4.2.1.6). */
+  /** The identifier byte: 0x82 dNSName, 0x87 iPAddress (RFC 5280 §4.2.1.6). */
   readonly tag: number;
   readonly value: Uint8Array;
 }

@@ -97,30 +97,30 @@ export function adds(network: IpNetwork): boolean {
 
 /** Why `address` (any textual form) must not be connected to, or undefined when it may be. */
 export function refusalOf(address: string, allowed: Allowed): Refusal | undefined {
-  const octets = ipToBytes(address);
-  if (octets === undefined) return { label: 'malformed address', optional: false };
-  return judge(octets, allowed);
+  const bytes = ipToBytes(address);
+  if (bytes === undefined) return { label: 'malformed address', optional: false };
+  return judge(bytes, allowed);
 }
 
-function judge(octets: Uint8Array, allowed: Allowed): Refusal | undefined {
-  const row = TABLE.find((candidate) => covers(candidate, octets));
+function judge(bytes: Uint8Array, allowed: Allowed): Refusal | undefined {
+  const row = TABLE.find((candidate) => covers(candidate, bytes));
   assert(row !== undefined, 'the last row of each family covers every address');
   const { verdict, label } = row;
   if (typeof verdict === 'number') {
-    const inner = judge(octets.subarray(verdict, verdict + 4), allowed);
+    const inner = judge(bytes.subarray(verdict, verdict + 4), allowed);
     return inner === undefined
       ? undefined
       : { ...inner, label: `${label} that embeds a ${inner.label}` };
   }
   if (verdict === 'public') return undefined;
   if (verdict === 'never') return { label, optional: false };
-  return isAllowed(octets, row, allowed) ? undefined : { label, optional: true };
+  return isAllowed(bytes, row, allowed) ? undefined : { label, optional: true };
 }
 
-function isAllowed(octets: Uint8Array, row: Row, allowed: Allowed): boolean {
+function isAllowed(bytes: Uint8Array, row: Row, allowed: Allowed): boolean {
   if (typeof allowed === 'boolean') return allowed;
   const widest = row.verdict === 'service' ? row.bits : 0;
-  return allowed.some((network) => network.bits >= widest && covers(network, octets));
+  return allowed.some((network) => network.bits >= widest && covers(network, bytes));
 }
 
 function row(cidr: string, verdict: Verdict, label: string): Row {

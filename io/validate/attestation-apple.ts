@@ -9,7 +9,7 @@ import { equalBytes, fromUtf8 } from '../../core/lib/bytes.ts';
 import type { Proof, Statement } from './attestation.ts';
 import { type AttestingCertificate, refuse } from './attestation-chain.ts';
 
-/** Extensions whose contents are plain octets, without DER. */
+/** Extensions whose contents are plain bytes, without DER. */
 const SERIAL_NUMBER = '1.2.840.113635.100.8.9.1';
 const UDID = '1.2.840.113635.100.8.9.2';
 const FRESHNESS = '1.2.840.113635.100.8.11.1';

@@ -55,7 +55,7 @@ function serialsIn(extensions: AttestingCertificate['extensions']): readonly str
     const what = 'the YubiKey serial number';
     const magnitude = unsignedOf(readDer(yubikey, TAG.integer, what), what);
     if (magnitude.length > MAX_SERIAL_BYTES) refuse(`${what} is too long`);
-    serials.push(String(magnitude.reduce((sum, octet) => sum * 256n + BigInt(octet), 0n)));
+    serials.push(String(magnitude.reduce((sum, byte) => sum * 256n + BigInt(byte), 0n)));
   }
   if (managed !== undefined) {
     const fields = new DerReader(

@@ -27,18 +27,18 @@ export function readTpm(
 ): Proof {
   if (statement.get('ver') !== '2.0') refuse('the attestation version ("ver") is not TPM 2.0');
   requireAttesting(extensions.get(EXT_KEY_USAGE));
-  const octets = (name: string): Uint8Array => {
+  const bytes = (name: string): Uint8Array => {
     const value = statement.get(name);
     return value instanceof Uint8Array ? value : refuse(`the attestation has no "${name}"`);
   };
-  const certInfo = octets('certInfo');
-  const signature = readTpmSignature(octets('sig'));
+  const certInfo = bytes('certInfo');
+  const signature = readTpmSignature(bytes('sig'));
   const { publicKey: signer } = x509;
   const isSigned =
     signer.asymmetricKeyType === signature.kind &&
-    verify(signature.hash, certInfo, signer, signature.octets);
+    verify(signature.hash, certInfo, signer, signature.bytes);
   if (!isSigned) refuse('"certInfo" is not signed by the key of the first certificate');
-  const key = readTpmKey(octets('pubArea'));
+  const key = readTpmKey(bytes('pubArea'));
   const certified = readCertified(certInfo);
   if (!equalBytes(certified.name, key.name)) refuse('the TPM certified a different key');
   if (!equalBytes(certified.extraData, hash('sha256', keyAuthorization, 'buffer'))) {

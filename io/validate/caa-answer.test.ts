@@ -42,12 +42,12 @@ test('a server that hangs up or answers something else is told so', async () => 
 
 test('property: whatever stands behind the header, there is an answer or a sentence', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.uint8Array({ maxLength: 60 }), async (octets) => {
+    fc.asyncProperty(fc.uint8Array({ maxLength: 60 }), async (bytes) => {
       reply = (question) => {
         const header = Buffer.from(question.subarray(2, 14));
         header.writeUInt16BE(0x8180, 2);
-        header.writeUInt16BE(1 + (octets[0] ?? 0), 6);
-        return framed(Buffer.concat([header, octets]));
+        header.writeUInt16BE(1 + (bytes[0] ?? 0), 6);
+        return framed(Buffer.concat([header, bytes]));
       };
       assert.match(await ask(), /^\[|malformed/);
     }),

@@ -8,8 +8,8 @@ import type { CaaProperty } from './resolver.ts';
 
 const CAA = 257;
 const NAME_ERROR = 3;
-const HEADER_OCTETS = 12;
-const MAX_OCTETS = 65_535;
+const HEADER_BYTES = 12;
+const MAX_BYTES = 65_535;
 const MALFORMED = 'the DNS response is malformed';
 
 /** Asks a DNS server over TCP. Rejects with a sentence when it does not answer well. */
@@ -39,7 +39,7 @@ export function askForCaa(
   });
 }
 
-/** RFC 1035 §4.2.2: two octets of length go ahead. */
+/** RFC 1035 §4.2.2: two bytes of length go ahead. */
 function send(socket: Socket, message: Buffer): void {
   const size = Buffer.alloc(2);
   size.writeUInt16BE(message.length);
@@ -63,7 +63,7 @@ function readAnswer(message: Buffer, id: number): readonly CaaProperty[] {
   if (!isAnswer || (code !== 0 && code !== NAME_ERROR))
     throw new Error(`the DNS server failed (${code})`);
   const found: CaaProperty[] = [];
-  let at = HEADER_OCTETS;
+  let at = HEADER_BYTES;
   for (let questions = message.readUInt16BE(4); questions > 0; questions--) {
     at = behindName(message, at) + 4;
   }
@@ -90,11 +90,7 @@ function readProperty(data: Buffer): CaaProperty {
 /** Where a name ends: at its last label, or behind a pointer (RFC 1035 §4.1.4). */
 function behindName(message: Buffer, start: number): number {
   let at = start;
-  for (
-    let size = message.readUInt8(at);
-    size > 0 && at < MAX_OCTETS;
-    size = message.readUInt8(at)
-  ) {
+  for (let size = message.readUInt8(at); size > 0 && at < MAX_BYTES; size = message.readUInt8(at)) {
     if (size >= 0xc0) return at + 2;
     at += 1 + size;
   }

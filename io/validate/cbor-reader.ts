@@ -1,6 +1,6 @@
-// CBOR (RFC 8949) as attestation objects have it: integers, text, octets, arrays and maps with text
+// CBOR (RFC 8949) as attestation objects have it: integers, text, bytes, arrays and maps with text
 // keys, of definite length. Members may stand in any order, since not all devices sort them.
-// Invariant: nothing is made for a length before that many octets are there. Never here: floats, tags,
+// Invariant: nothing is made for a length before that many bytes are there. Never here: floats, tags,
 // messages between nodes (io/channel/cbor.ts, where each value has one encoding).
 
 import { fromUtf8 } from '../../core/lib/bytes.ts';
@@ -30,25 +30,25 @@ export class CborError extends Error {
   override readonly name = 'CborError';
 }
 
-/** The one value that the octets are. Throws CborError. */
-export function readCbor(octets: Uint8Array): CborValue {
-  const reader = new Reader(octets);
+/** The one value that the bytes are. Throws CborError. */
+export function readCbor(bytes: Uint8Array): CborValue {
+  const reader = new Reader(bytes);
   const value = reader.value(MAX_DEPTH);
   if (!reader.isAtEnd) throw new CborError('it has trailing data');
   return value;
 }
 
 class Reader {
-  readonly #octets: Uint8Array;
+  readonly #bytes: Uint8Array;
   #at = 0;
   #valuesLeft = MAX_VALUES;
 
-  constructor(octets: Uint8Array) {
-    this.#octets = octets;
+  constructor(bytes: Uint8Array) {
+    this.#bytes = bytes;
   }
 
   get isAtEnd(): boolean {
-    return this.#at === this.#octets.length;
+    return this.#at === this.#bytes.length;
   }
 
   value(depth: number): CborValue {
@@ -96,16 +96,16 @@ class Reader {
   #argument(info: number): number {
     if (info < 24) return info;
     if (info > 27) throw new CborError('it has an indefinite length');
-    const argument = this.#take(1 << (info - 24)).reduce((sum, octet) => sum * 256 + octet, 0);
+    const argument = this.#take(1 << (info - 24)).reduce((sum, byte) => sum * 256 + byte, 0);
     return Number.isSafeInteger(argument)
       ? argument
       : fail('it has an integer larger than 53 bits');
   }
 
   #take(length: number): Uint8Array {
-    if (length > this.#octets.length - this.#at) throw new CborError('it is truncated');
+    if (length > this.#bytes.length - this.#at) throw new CborError('it is truncated');
     this.#at += length;
-    return this.#octets.subarray(this.#at - length, this.#at);
+    return this.#bytes.subarray(this.#at - length, this.#at);
   }
 }
 

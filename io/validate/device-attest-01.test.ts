@@ -222,7 +222,7 @@ test('Apple vouches for a device by serial number or UDID, and for one token', (
   refusal(object, /is for permanent-identifier "C02XK1ABCD"/);
 });
 
-test('whatever octets come, the answer is a sentence', () => {
+test('whatever bytes come, the answer is a sentence', () => {
   const good = Buffer.from(stepObject([SLOT, YUBIKEY], KEY_AUTHORIZATION));
   for (let at = 0; at < good.length; at += 23) {
     assert.is(ask(good.subarray(0, at)).ok, false);

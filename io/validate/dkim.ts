@@ -30,7 +30,7 @@ const MAX_SIGNED_FIELDS = 1000;
 /** Enough for RSA with 16,384 bits. Node.js takes quadratic time to decode a long exponent. */
 const MAX_KEY_BYTES = 2200;
 /** RFC 8301 §3.2 */
-const LEAST_BITS = 1024;
+const MIN_BITS = 1024;
 /** A SubjectPublicKeyInfo up to the key (RFC 8410 §4). */
 const ED25519 = Buffer.from('302a300506032b6570032100', 'hex');
 
@@ -136,22 +136,22 @@ async function keyAt(
   if (flags.includes('s') && tags.has('i') && signer !== tags.get('d')!.toLowerCase()) {
     return { reason: `the key at ${place} does not allow subdomains (t=s)` };
   }
-  const octets = Buffer.from(record.get('p')!, 'base64');
-  if (octets.length === 0) return { reason: `the key at ${place} was revoked` };
-  if (octets.length > MAX_KEY_BYTES) return { reason: `the key at ${place} is too large` };
+  const bytes = Buffer.from(record.get('p')!, 'base64');
+  if (bytes.length === 0) return { reason: `the key at ${place} was revoked` };
+  if (bytes.length > MAX_KEY_BYTES) return { reason: `the key at ${place} is too large` };
   return (
-    readKey(octets, kind === 'ed25519') ?? { reason: `the key at ${place} is invalid or too weak` }
+    readKey(bytes, kind === 'ed25519') ?? { reason: `the key at ${place} is invalid or too weak` }
   );
 }
 
-function readKey(octets: Buffer, isEdwards: boolean): KeyObject | undefined {
-  const der = isEdwards ? Buffer.concat([ED25519, octets]) : octets;
+function readKey(bytes: Buffer, isEdwards: boolean): KeyObject | undefined {
+  const der = isEdwards ? Buffer.concat([ED25519, bytes]) : bytes;
   for (const type of ['spki', 'pkcs1'] as const) {
     try {
       const key = createPublicKey({ key: der, format: 'der', type });
       const bits = key.asymmetricKeyDetails?.modulusLength ?? 0;
       const isRight = key.asymmetricKeyType === (isEdwards ? 'ed25519' : 'rsa');
-      if (isRight && (isEdwards || bits >= LEAST_BITS)) return key;
+      if (isRight && (isEdwards || bits >= MIN_BITS)) return key;
     } catch {
       // It is of the other form, or of none.
     }
@@ -242,6 +242,6 @@ function compact(text: string): string {
 }
 
 function sha256(content: string | Buffer): Buffer {
-  const octets = typeof content === 'string' ? Buffer.from(content, 'latin1') : content;
-  return createHash('sha256').update(octets).digest();
+  const bytes = typeof content === 'string' ? Buffer.from(content, 'latin1') : content;
+  return createHash('sha256').update(bytes).digest();
 }

@@ -1,6 +1,6 @@
 // The dns-account-01 challenge (draft-ietf-acme-dns-account-label-03 §3): as dns-01, but each account
 // has an owner name of its own, so several clients can each delegate theirs for one domain.
-// Invariant: the label is made of the account URL as the client was told it, octet for octet.
+// Invariant: the label is made of the account URL as the client was told it, byte for byte.
 // Never here: what the record says (dns-01.ts).
 
 import { createHash } from 'node:crypto';
@@ -11,7 +11,7 @@ import { ProbeFailure, refused } from './failure.ts';
 import type { Resolver } from './resolver.ts';
 
 const BASE32 = 'abcdefghijklmnopqrstuvwxyz234567';
-const LABEL_OCTETS = 10;
+const LABEL_BYTES = 10;
 
 /** Resolves when the client has shown control; rejects with a ProbeFailure otherwise. */
 export async function probeDnsAccount01(
@@ -44,9 +44,9 @@ function forAccount({ problem, message, final }: ProbeFailure, url: string): Pro
   );
 }
 
-/** §3.2: the first ten octets of the hash in base32, which needs no padding then. */
+/** §3.2: the first ten bytes of the hash in base32, which needs no padding then. */
 export function accountLabel(accountUrl: string): string {
-  const octets = createHash('sha256').update(accountUrl).digest().subarray(0, LABEL_OCTETS);
-  const bits = [...octets].map((octet) => octet.toString(2).padStart(8, '0')).join('');
+  const bytes = createHash('sha256').update(accountUrl).digest().subarray(0, LABEL_BYTES);
+  const bits = [...bytes].map((byte) => byte.toString(2).padStart(8, '0')).join('');
   return `_${bits.replace(/.{5}/g, (five) => BASE32[Number.parseInt(five, 2)]!)}`;
 }

@@ -41,19 +41,19 @@ async function run(
   return await world.validator(options).validate(world.request('http-01', name));
 }
 
-/** Answers every connection with these octets, then leaves it to `after`. */
-async function rawServer(octets: string, after: (socket: net.Socket) => void): Promise<number> {
+/** Answers every connection with these bytes, then leaves it to `after`. */
+async function rawServer(bytes: string, after: (socket: net.Socket) => void): Promise<number> {
   const server = net.createServer((socket) => {
-    socket.once('data', () => socket.write(octets, 'latin1', () => after(socket)));
+    socket.once('data', () => socket.write(bytes, 'latin1', () => after(socket)));
   });
   return await world.listen(server);
 }
 
 async function runRaw(
-  octets: string,
+  bytes: string,
   after = (s: net.Socket): unknown => s.end(),
 ): Promise<ValidationResult> {
-  const httpPort = await rawServer(octets, after);
+  const httpPort = await rawServer(bytes, after);
   return await world.validator({ httpPort }).validate(world.request('http-01', 'good.test'));
 }
 
@@ -103,7 +103,7 @@ test('a body beyond the limit is not read to its end', async () => {
     feed();
   });
   expectFailure(result, 'incorrectResponse', /more than 4096 bytes/);
-  assert.ok(sent < 20_000_000, `${sent} octets were taken`);
+  assert.ok(sent < 20_000_000, `${sent} bytes were taken`);
 });
 
 test('a key authorization followed by more white space than the limit is refused', async () => {
@@ -113,7 +113,7 @@ test('a key authorization followed by more white space than the limit is refused
   expectFailure(result, 'incorrectResponse', /more than 4096 bytes/);
 });
 
-test('a server that drips one octet at a time is given up after the attempt time', () =>
+test('a server that drips one byte at a time is given up after the attempt time', () =>
   withHeldTimeouts(async (findTimeout) => {
     const server = createServer();
     const httpPort = await world.listen(server);
@@ -213,7 +213,7 @@ test('answers that are not well-formed HTTP fail with the reason', async () => {
     [`${CHUNKED}0\r\n${'X: y\r\n'.repeat(2000)}`, /trailer .* too long/],
     [`${CHUNKED}5\r\nab`, /in the middle of a chunked body/],
   ];
-  for (const [octets, detail] of cases) expectFailure(await runRaw(octets), 'connection', detail);
+  for (const [bytes, detail] of cases) expectFailure(await runRaw(bytes), 'connection', detail);
 });
 
 test('a reset connection is a connection failure', async () => {
@@ -291,17 +291,17 @@ test('RFC 9112 §6.3: chunked, counted and close-delimited bodies are all read',
     `HTTP/1.0 200\n\n${KEY_AUTHORIZATION}`,
     `HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nContent-Length: 87\r\n\r\n${KEY_AUTHORIZATION}`,
   ];
-  for (const octets of cases) {
-    assert.equal(await runRaw(octets), { ok: true });
-    assert.equal(await runDripped(octets), { ok: true });
+  for (const bytes of cases) {
+    assert.equal(await runRaw(bytes), { ok: true });
+    assert.equal(await runDripped(bytes), { ok: true });
   }
 });
 
-async function runDripped(octets: string): Promise<ValidationResult> {
+async function runDripped(bytes: string): Promise<ValidationResult> {
   const server = net.createServer({ noDelay: true }, (socket) => {
     const send = async (): Promise<void> => {
-      for (let i = 0; i < octets.length; i += 7) {
-        socket.write(octets.slice(i, i + 7));
+      for (let i = 0; i < bytes.length; i += 7) {
+        socket.write(bytes.slice(i, i + 7));
         await new Promise((resolve) => setImmediate(resolve));
       }
       socket.end();
@@ -313,8 +313,8 @@ async function runDripped(octets: string): Promise<ValidationResult> {
 }
 
 test('a complete answer is enough: the connection need not end', async () => {
-  const octets = `HTTP/1.1 200 OK\r\nContent-Length: 87\r\n\r\n${KEY_AUTHORIZATION}`;
-  assert.equal(await runRaw(octets, () => undefined), { ok: true });
+  const bytes = `HTTP/1.1 200 OK\r\nContent-Length: 87\r\n\r\n${KEY_AUTHORIZATION}`;
+  assert.equal(await runRaw(bytes, () => undefined), { ok: true });
 });
 
 test('IPv6 is tried first, and IPv4 when it does not connect', async () => {

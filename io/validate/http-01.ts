@@ -76,7 +76,7 @@ function checkAnswer(reply: Reply, keyAuthorization: string, redirected: boolean
   if (status !== 200) {
     throw failed('incorrectResponse', `${place(reply)}: expected status 200, got ${status}`);
   }
-  // §8.3: trailing white space is ignored; anything else must match octet for octet.
+  // §8.3: trailing white space is ignored; anything else must match byte for byte.
   if (!truncated && body.toString('latin1').trimEnd() === keyAuthorization) return;
   const size = truncated ? `more than ${body.length} bytes` : `${body.length} bytes`;
   const got = redirected ? size : `${size} starting with ${quoted(body)}`;

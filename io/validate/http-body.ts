@@ -6,7 +6,7 @@ import { failed } from './failure.ts';
 const MAX_CHUNK_LINE = 256;
 const MAX_TRAILER_BYTES = 4096;
 
-/** Gathers content octets up to a limit. */
+/** Gathers content bytes up to a limit. */
 export class BodyCollector {
   readonly #parts: Buffer[] = [];
   readonly #limit: number;

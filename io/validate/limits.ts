@@ -29,7 +29,7 @@ export interface ValidationLimits {
   readonly addressesPerHost: number;
   /** The status line and headers of one answer, interim answers included. */
   readonly headBytes: number;
-  /** A key authorization has some 90 octets; what is longer than this cannot be one. */
+  /** A key authorization has some 90 bytes; what is longer than this cannot be one. */
   readonly bodyBytes: number;
   readonly urlCharacters: number;
   /** CNAMEs followed by ourselves, when the DNS server does not. */

@@ -34,8 +34,8 @@ const MAX_VALUE = 2_000;
 const BEGIN = '-----BEGIN ACME RESPONSE-----';
 const END = '-----END ACME RESPONSE-----';
 
-export async function readAnswer(octets: Uint8Array, judge: Judge): Promise<AnswerReading> {
-  const mail = readMail(octets);
+export async function readAnswer(bytes: Uint8Array, judge: Judge): Promise<AnswerReading> {
+  const mail = readMail(bytes);
   if (typeof mail === 'string') return refused(`not a valid email: ${mail}`);
   const twice = SINGLE.find((name) => valuesOf(mail, name).length > 1);
   if (twice !== undefined) return refused(`the email has more than one "${twice}" header`);

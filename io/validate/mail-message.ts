@@ -1,5 +1,5 @@
 // Mails as they are handed over (RFC 5322, RFC 2045 to 2047): header fields, and the plain text in them.
-// Invariant: one octet is one character, so that what was signed can be found again; sizes, depth and
+// Invariant: one byte is one character, so that what was signed can be found again; sizes, depth and
 // counts are bounded. Never here: what a mail is about, who vouches for it (dkim.ts).
 
 import { trimBlanks } from './blanks.ts';
@@ -29,8 +29,8 @@ const ENVELOPE = /^From [^\r\n]*\r\n/;
 const FIELD = /^([!-9;-~]+)[ \t]*:/;
 
 /** Reads a mail whose lines end with CRLF or LF; the reason otherwise. */
-export function readMail(octets: Uint8Array): Entity | string {
-  const text = Buffer.from(octets).toString('latin1').replace(/\r?\n/g, '\r\n');
+export function readMail(bytes: Uint8Array): Entity | string {
+  const text = Buffer.from(bytes).toString('latin1').replace(/\r?\n/g, '\r\n');
   return readEntity(text.replace(ENVELOPE, ''));
 }
 

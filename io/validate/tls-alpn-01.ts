@@ -47,9 +47,9 @@ export async function probeTlsAlpn01(
 /** The name to indicate: RFC 8738 §6 puts the reverse-mapping name where there is no other. */
 export function serverNameOf({ type, value }: Identifier): string {
   if (type === 'dns') return value;
-  const octets = ipToBytes(value)!;
-  if (octets.length === 4) return `${[...octets].reverse().join('.')}.in-addr.arpa`;
-  return `${[...toHex(octets)].reverse().join('.')}.ip6.arpa`;
+  const bytes = ipToBytes(value)!;
+  if (bytes.length === 4) return `${[...bytes].reverse().join('.')}.in-addr.arpa`;
+  return `${[...toHex(bytes)].reverse().join('.')}.ip6.arpa`;
 }
 
 function readPeer(socket: TLSSocket, place: string): ChallengeCertificate & { signed: boolean } {

@@ -18,7 +18,7 @@ import {
 } from './schemas/accounts.ts';
 import { found, PAGING, pagingIn } from './search.ts';
 
-const SECRET_OCTETS = 32;
+const SECRET_BYTES = 32;
 
 export const ACCOUNT_ROUTES: readonly Route[] = [
   route({
@@ -115,7 +115,7 @@ export const ACCOUNT_ROUTES: readonly Route[] = [
     },
     run: async ({ node, body }) => {
       const { kid = randomBytes(9).toString('base64url'), shared: isShared = false } = body;
-      const secret = randomBytes(SECRET_OCTETS).toString('base64url');
+      const secret = randomBytes(SECRET_BYTES).toString('base64url');
       const answer = await node.administer({ kind: 'create-eab', kid, secret, isShared });
       if (answer?.status !== 200) return answer;
       return json(200, { ...JSON.parse(answer.body as string), secret });

@@ -1,5 +1,5 @@
 // Answers to operators that the server makes itself; those of the core are made in
-// core/step/command-answer.ts. Invariant: no cache keeps any of them.
+// core/runtime/result.ts. Invariant: no cache keeps any of them.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 

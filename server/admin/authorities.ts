@@ -1,7 +1,7 @@
 // The routes that describe the CAs of this node. They need no running node and no database.
 // Invariant: to an operator who is limited to some CAs, the others look as if they did not exist.
 
-import { refusal } from '../../core/step/command-answer.ts';
+import { refusal } from '../../core/runtime/result.ts';
 import { type CaDetails, describeCas } from '../records/authorities.ts';
 import { json } from './answer.ts';
 import { type Caller, type Route, route, type ServerSide } from './route.ts';

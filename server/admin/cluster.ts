@@ -2,9 +2,9 @@
 // Invariant: whoever asks one node hears of all.
 
 import { SINGLE_NODE } from '../../core/cluster/commands.ts';
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';
-import { refusal } from '../../core/step/command-answer.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
+import { refusal } from '../../core/runtime/result.ts';
 import type { GossipConfig } from '../../io/config/index.ts';
 import { readDescriptor } from '../../io/identity/descriptor.ts';
 import { NODE_ID } from '../../io/identity/node-id.ts';

@@ -2,14 +2,14 @@
 // The log itself is for everybody (server/issuance-log/pages.ts); names of hosts are not.
 // Invariant: an answer is some hundred certificates at most.
 
+import type { Record } from '../../core/crdt/record.ts';
 import { FORMAT } from '../../core/issuance-log/format.ts';
 import { serialOf } from '../../core/issuance-log/rows.ts';
-import type { LogStanding } from '../../core/issuance-log/status.ts';
+import type { LogStatus as NodeLogStatus } from '../../core/issuance-log/status.ts';
 import { entryHash } from '../../core/issuance-log/tree-hash.ts';
 import { toBase64 } from '../../core/lib/bytes.ts';
-import { certificateMade } from '../../core/object/records.ts';
-import type { Record } from '../../core/record/record.ts';
-import { refusal } from '../../core/step/command-answer.ts';
+import { certificateSpec } from '../../core/object/records.ts';
+import { refusal } from '../../core/runtime/result.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import type { LogReader } from '../../io/store/log-reader.ts';
 import type { Reader } from '../../io/store/reader.ts';
@@ -46,7 +46,7 @@ export interface NoLog {
 }
 
 /** How the log stands on this node. */
-export interface LogStatus extends LogStanding {
+export interface LogStatus extends NodeLogStatus {
   readonly isOn: true;
   /** The newest checkpoint; null while there is none. */
   readonly signed: {
@@ -142,7 +142,7 @@ export const LOG_ROUTES: readonly Route[] = [
       const serials = logged.map((each, at) => serialOf(each, index * FORMAT.tileWidth + at));
       const found = await records.load(serials.map((id) => ({ kind: 'certificate', id })));
       const entries = logged.map(({ entry }, at): KnownEntry => {
-        const der = found[at]?.fields['made'] ? certificateMade(found[at]).der : null;
+        const der = found[at]?.fields['made'] ? certificateSpec(found[at]).der : null;
         return { serial: serials[at]!, der, entry: toBase64(entry) };
       });
       return json(200, { size, entries });
@@ -152,7 +152,7 @@ export const LOG_ROUTES: readonly Route[] = [
 
 async function showLog(
   log: LogReader,
-  standing: LogStanding,
+  standing: NodeLogStatus,
   { reader, cosigners }: Pick<ServerSide, 'reader' | 'cosigners'>,
   find: string | undefined,
 ): Promise<LogStatus> {
@@ -186,7 +186,7 @@ async function placed(
 /** None for a record that only says what others know of a certificate. */
 function knownCertificate(record: Record): readonly KnownCertificate[] {
   if (record.fields['made'] === undefined) return [];
-  const { der, notBeforeMs } = certificateMade(record);
+  const { der, notBeforeMs } = certificateSpec(record);
   const read = attempt('the certificate', () => entriesFor(Buffer.from(der, 'base64')));
   const entries = read.ok ? read.value : [];
   const hashes = entries.map((entry) => toBase64(entryHash(sha256, entry)));

@@ -1,7 +1,7 @@
 // What mail servers hand over: answers to the mails of this CA (RFC 8823). Invariant: nothing that the
 // mail says of itself is believed without a proof. Never here: the proof (io/validate/mail-answer.ts).
 
-import { refusal } from '../../core/step/command-answer.ts';
+import { refusal } from '../../core/runtime/result.ts';
 import { json } from './answer.ts';
 import { type Route, route } from './route.ts';
 import { MAIL_REPLY_RESULT } from './schemas/orders.ts';
@@ -18,7 +18,7 @@ export const MAIL_ROUTES: readonly Route[] = [
     least: 'ca_ra',
     does: 'Submit the reply to an email-reply-00 challenge email.',
     returns: MAIL_REPLY_RESULT,
-    maxOctets: MAX_BASE64 + 1024,
+    maxBytes: MAX_BASE64 + 1024,
     body: {
       mail: {
         type: 'text',
@@ -28,10 +28,10 @@ export const MAIL_ROUTES: readonly Route[] = [
       },
     },
     run: async ({ node, server, body }) => {
-      const octets = Buffer.from(body.mail, 'base64');
-      if (octets.length === 0)
+      const bytes = Buffer.from(body.mail, 'base64');
+      if (bytes.length === 0)
         throw new Mistake('"mail" is empty or not base64', 'send the raw email in base64');
-      const answer = await server.readMailAnswer(octets);
+      const answer = await server.readMailAnswer(bytes);
       if (answer.ok) return node.administer({ kind: 'mail-reply', ...answer.value });
       if (answer.mayPass)
         return refusal('unavailable', answer.reason, 'submit the email again later');

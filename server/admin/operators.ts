@@ -1,5 +1,5 @@
 // What operators can ask about operators. Invariant: a token is made here, shown once in the answer,
-// and forgotten. Never here: who is one (core/operator).
+// and forgotten. Never here: who is one (core/operators).
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { LOG_CA } from '../../core/contract/log.ts';

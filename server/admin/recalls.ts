@@ -1,11 +1,11 @@
 // What operators can ask about recalls: certificates that are to be renewed now, and revoked later.
 // Invariant: what is recalled is exactly what was named, one by one. Never here: revoking, which the
-// node on duty does (server/duty/recalls.ts).
+// node on duty does (server/jobs/recalls.ts).
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { LIMITS } from '../../core/contract/limits.ts';
-import { refusal } from '../../core/step/command-answer.ts';
+import { refusal } from '../../core/runtime/result.ts';
 import { type Cursor, findRecalls, isRecall, recalledAfter } from '../records/recalls.ts';
 import { json } from './answer.ts';
 import { type Asked, type Route, route } from './route.ts';
@@ -98,7 +98,7 @@ async function end(asked: Asked<'recall'>): Promise<WebResponse | undefined> {
   if (!(await isRecall(asked.server.reader, recall))) return UNKNOWN;
   const { answer, changed, next } = await endFrom(asked, undefined, PATIENCE_MS);
   if (answer?.status !== 200) return answer;
-  // Should it fail or the node die, the one on duty finishes it (server/duty/recalls.ts).
+  // Should it fail or the node die, the one on duty finishes it (server/jobs/recalls.ts).
   if (next !== undefined) void endFrom(asked, next).catch(() => {});
   return json(200, { recall, changed, ...(next && { isEnding: true }) });
 }

@@ -3,8 +3,8 @@
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { mayAct, type Role } from '../../core/contract/role.ts';
-import type { Tokenless } from '../../core/operator/tokenless.ts';
-import { refusal } from '../../core/step/command-answer.ts';
+import type { Tokenless } from '../../core/operators/tokenless.ts';
+import { refusal } from '../../core/runtime/result.ts';
 import type { Config } from '../../io/config/index.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { SqliteInfo } from '../../io/store/store.ts';
@@ -104,7 +104,7 @@ export interface Route {
   readonly query: Shape;
   readonly body: Shape;
   /** Of a body, where it may be longer than others. */
-  readonly maxOctets?: number;
+  readonly maxBytes?: number;
   /** Undefined when the node stopped before it was done. */
   readonly run: (asked: Asked) => Promise<WebResponse | undefined>;
 }
@@ -170,7 +170,7 @@ export function route<
   readonly returns: Returns;
   readonly query?: Query;
   readonly body?: Body;
-  readonly maxOctets?: number;
+  readonly maxBytes?: number;
   readonly run: (asked: Asked<ParamsOf<Path>, Query, Body>) => Promise<WebResponse | undefined>;
 }): Route {
   return { query: {}, body: {}, ...row } as unknown as Route;

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ADMIN_ERRORS } from '../../core/contract/admin-error.ts';
+import { ADMIN_ERRORS } from '../../core/runtime/error-code.ts';
 import { openApi } from './openapi.ts';
 import { ROUTES, routesAt } from './routes.ts';
 import { download, flag, type Returns } from './schema.ts';

@@ -3,9 +3,9 @@
 // Invariant: a value that is left empty, as forms send it, is none.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
-import { refusal } from '../../core/step/command-answer.ts';
+import { refusal } from '../../core/runtime/result.ts';
 import { StoreError } from '../../io/store/store.ts';
-import { MOST_ITEMS, PAGE_ITEMS, type Place, readPlace } from '../records/find.ts';
+import { MAX_ITEMS, PAGE_ITEMS, type Place, readPlace } from '../records/find.ts';
 import { json } from './answer.ts';
 import { type Member, Mistake } from './shape.ts';
 
@@ -24,7 +24,7 @@ export const PAGING: {
     type: 'integer',
     optional: true,
     min: 1,
-    max: MOST_ITEMS,
+    max: MAX_ITEMS,
     example: PAGE_ITEMS,
     doc: `Maximum number of items per page (default: ${PAGE_ITEMS}).`,
   },

@@ -2,7 +2,7 @@
 // Never here: what can change without a restart (server/node/reload.ts).
 
 import type { WebResponse } from '../../core/contract/effect.ts';
-import { refusal } from '../../core/step/command-answer.ts';
+import { refusal } from '../../core/runtime/result.ts';
 import { effectiveConfig } from '../../io/config/index.ts';
 import type { Reloaded } from '../node/live-config.ts';
 import { json } from './answer.ts';

@@ -101,7 +101,7 @@ function textOf(content: Uint8Array): string {
 function networkOf(content: Uint8Array): readonly string[] | undefined {
   const middle = content.length / 2;
   if (middle !== 4 && middle !== 16) return undefined;
-  const mask = [...content.subarray(middle)].map((octet) => octet.toString(2).padStart(8, '0'));
+  const mask = [...content.subarray(middle)].map((byte) => byte.toString(2).padStart(8, '0'));
   const [, ones] = /^(1*)0*$/.exec(mask.join('')) ?? [];
   if (ones === undefined) return undefined;
   return [networkText({ prefix: content.subarray(0, middle), bits: ones.length })];

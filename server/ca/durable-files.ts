@@ -20,7 +20,7 @@ import { OperatorError } from '../../io/operator-error.ts';
 
 export interface NewFile {
   readonly path: string;
-  /** One character for each octet. */
+  /** One character for each byte. */
   readonly content: string;
   readonly mode: number;
 }
@@ -31,7 +31,7 @@ export function pendingPath(path: string): string {
 }
 
 /**
- * What a file holds, one character for each octet, as `NewFile` has it: operators may have put DER
+ * What a file holds, one character for each byte, as `NewFile` has it: operators may have put DER
  * there. Undefined when there is none.
  */
 export function readIfPresent(path: string): string | undefined {

@@ -166,11 +166,11 @@ test('another order, CSR or CA has another serial number', () => {
 
 test('property: serial numbers are positive, of at most 127 bits and never zero', () => {
   fc.assert(
-    fc.property(fc.uint8Array({ minLength: 16, maxLength: 16 }), fc.string(), (octets, order) => {
-      for (const serial of [positiveSerial(octets), leafSerial(octets, order, octets)]) {
+    fc.property(fc.uint8Array({ minLength: 16, maxLength: 16 }), fc.string(), (bytes, order) => {
+      for (const serial of [positiveSerial(bytes), leafSerial(bytes, order, bytes)]) {
         assert.is(serial.length, 16);
         assert.ok(serial[0]! < 0x80);
-        assert.ok(serial.some((octet) => octet !== 0));
+        assert.ok(serial.some((byte) => byte !== 0));
         assert.not.match(serialText(serial), /^00/);
       }
     }),

@@ -5,8 +5,8 @@
 import { isDevice } from '../../core/contract/device.ts';
 import { csrNamesMistake } from '../../core/contract/identifier.ts';
 import type { IssueRequest, IssueResult } from '../../core/contract/issuance.ts';
+import { canonical } from '../../core/crdt/canonical.ts';
 import { fromBase64Url, toHex } from '../../core/lib/bytes.ts';
-import { canonical } from '../../core/record/canonical.ts';
 import { type CertificatePlan, signCertificate } from '../x509/certificate.ts';
 import { type Csr, readFullCsr } from '../x509/csr.ts';
 import type { Issuer } from '../x509/issuer.ts';

@@ -42,7 +42,7 @@ function pemOf({ certificate }: Issuer): string {
 
 function partsOf(key: CaKey, commonName: string): Parameters<typeof planRoot>[0] {
   return {
-    serial: random(16).map((octet) => octet | 1),
+    serial: random(16).map((byte) => byte | 1),
     subject: encodeName({ commonName }),
     notBeforeMs: NOW_MS - DAY_MS,
     notAfterMs: NOW_MS + 1000 * DAY_MS,

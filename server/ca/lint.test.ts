@@ -126,7 +126,7 @@ const CASES: readonly [check: string, what: string, found: () => readonly string
   ['the serial number is positive', 'serial 0', () => failures({ serial: Uint8Array.of(0) })],
   [
     'the serial number is at most 20 bytes',
-    '20 octets with the first bit set',
+    '20 bytes with the first bit set',
     () => failures({ serial: new Uint8Array(20).fill(0xff) }),
   ],
   [

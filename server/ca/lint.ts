@@ -50,7 +50,7 @@ type Check = (certificate: Certificate, expected: Expectation) => boolean;
 export const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['the version is 3', ({ version }) => version === 3],
   ['the serial number is positive', ({ serial }) => /[1-9a-f]/.test(serial)],
-  ['the serial number is at most 20 bytes', ({ serial }) => serialOctets(serial) <= 20],
+  ['the serial number is at most 20 bytes', ({ serial }) => serialBytes(serial) <= 20],
   [
     'both signature algorithms match the CA key',
     ({ signedAlgorithm, signatureAlgorithm }, { issuer }) =>
@@ -131,7 +131,7 @@ export function lintLeaf(der: Uint8Array, expected: Expectation): readonly strin
   return reading.ok ? reading.value : [`the certificate can be parsed (${reading.reason})`];
 }
 
-function serialOctets(serial: string): number {
+function serialBytes(serial: string): number {
   const needsZero = Number.parseInt(serial.slice(0, 2), 16) >= 0x80;
   return serial.length / 2 + (needsZero ? 1 : 0);
 }

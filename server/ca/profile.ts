@@ -139,11 +139,11 @@ export function leafSerial(secret: Uint8Array, order: string, csrDer: Uint8Array
   return positiveSerial(tag.subarray(0, 16));
 }
 
-/** 16 octets made a serial number: the first bit cleared, and never zero. */
-export function positiveSerial(octets: Uint8Array): Uint8Array {
-  const serial = Uint8Array.from(octets);
+/** 16 bytes made a serial number: the first bit cleared, and never zero. */
+export function positiveSerial(bytes: Uint8Array): Uint8Array {
+  const serial = Uint8Array.from(bytes);
   serial[0]! &= 0x7f;
-  if (serial.every((octet) => octet === 0)) serial[serial.length - 1] = 1;
+  if (serial.every((byte) => byte === 0)) serial[serial.length - 1] = 1;
   return serial;
 }
 

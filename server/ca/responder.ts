@@ -27,7 +27,7 @@ import { positiveSerial } from './profile.ts';
 
 const WEEK_MS = 7 * DAY_MS;
 /** No answer is valid for longer. */
-export const MOST_ANSWER_MS: number = WEEK_MS;
+export const MAX_ANSWER_MS: number = WEEK_MS;
 
 /** A signer, and in which week it signs, Unix ms. */
 export interface Responder extends OcspSigner {
@@ -70,7 +70,7 @@ function certificateOf(
     subject: encodeName({ commonName: 'OCSP responder' }),
     notBeforeMs: Math.max(week * WEEK_MS - CLOCK_GRACE_MS, certificate.notBeforeMs),
     // What is signed at the end of the week is valid for a while.
-    notAfterMs: Math.min((week + 1) * WEEK_MS + MOST_ANSWER_MS, certificate.notAfterMs),
+    notAfterMs: Math.min((week + 1) * WEEK_MS + MAX_ANSWER_MS, certificate.notAfterMs),
     spki: publicKey.spki,
     extensions: [
       keyUsage(['digitalSignature']),

@@ -102,9 +102,9 @@ function renewal(issuer: Issuer, certificate: Certificate): Issuer | undefined {
 }
 
 function openedKey(first: CaKey, { spki }: Certificate, sealed: string): CaKey | undefined {
-  const octets = fromBase64Url(sealed);
+  const bytes = fromBase64Url(sealed);
   const context = contextOf(hash('sha256', spki, 'base64url'));
-  const pem = octets && unseal(deriveSecret(first, SECRET), context, octets);
+  const pem = bytes && unseal(deriveSecret(first, SECRET), context, bytes);
   const key = pem && readCaKey(Buffer.from(pem).toString('utf8'));
   return key?.ok ? key.value : undefined;
 }

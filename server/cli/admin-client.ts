@@ -15,7 +15,7 @@ import type { Remote } from './remote.ts';
 type Headers = Readonly<Record<string, string>>;
 
 const TIMEOUT_MS = 15_000;
-const MAX_OCTETS = 16 * 1024 * 1024;
+const MAX_BYTES = 16 * 1024 * 1024;
 const UNKNOWN =
   'the server does not support this command; it may be an older akamu or another program';
 
@@ -101,7 +101,7 @@ export function callAdmin(
       message.on('error', fail);
       message.on('data', (chunk: Buffer) => {
         length += chunk.length;
-        if (length <= MAX_OCTETS) chunks.push(chunk);
+        if (length <= MAX_BYTES) chunks.push(chunk);
         else message.destroy(new Error('the response is too large'));
       });
       message.on('end', () => {

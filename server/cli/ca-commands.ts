@@ -1,6 +1,6 @@
 // `akamu revoke`, `akamu account deactivate`, `akamu eab revoke`: what an operator wants of the CA.
 // Invariant: what is wrong with the words is said before the server is asked; to say it again is no
-// failure. Never here: what it does to records (core/acme/administer.ts).
+// failure. Never here: what it does to records (core/acme/commands.ts).
 
 import { nearest } from '../../core/lib/suggest.ts';
 import { REVOCATION_REASONS, reasonName } from '../../core/object/revocation-reason.ts';
@@ -30,9 +30,9 @@ interface Withdrawn {
 }
 
 const REASON_NAMES = Object.keys(REVOCATION_REASONS);
-const MAX_SERIAL_OCTETS = 20;
+const MAX_SERIAL_BYTES = 20;
 /** Those of this CA have 32; fewer are missing when they begin with zeros. */
-const LEAST_WHOLE_DIGITS = 28;
+const MIN_WHOLE_DIGITS = 28;
 
 /** Revokes a certificate. */
 export async function revokeCertificate(values: OptionValues, world: World): Promise<ExitCode> {
@@ -49,7 +49,7 @@ export async function revokeCertificate(values: OptionValues, world: World): Pro
   if (typeof reason === 'string') return misused(world, `akamu revoke: ${reason}`);
   return withConfig('akamu revoke', values, world, async (config) => {
     const digits = digitsOf(text);
-    const isPart = digits.length >= SERIAL_DIGITS && digits.length < LEAST_WHOLE_DIGITS;
+    const isPart = digits.length >= SERIAL_DIGITS && digits.length < MIN_WHOLE_DIGITS;
     const serial = (isPart ? await serialFrom(config, digits) : undefined) ?? given;
     const answer = await askAdmin(config, 'POST', '/admin/revoke', { serial, reason }).catch(
       (error: unknown) => {
@@ -87,13 +87,13 @@ export async function revokeKey(values: OptionValues, world: World): Promise<Exi
   });
 }
 
-/** As records have it: lower case, whole octets, no zeros in front; undefined when it is none. */
+/** As records have it: lower case, whole bytes, no zeros in front; undefined when it is none. */
 export function serialOf(text: string): string | undefined {
   const digits = digitsOf(text);
   if (!/^[0-9a-f]+$/.test(digits)) return undefined;
   const whole = digits.length % 2 === 0 ? digits : `0${digits}`;
   const serial = whole.replace(/^(?:00)+(?=..)/, '');
-  return serial.length <= 2 * MAX_SERIAL_OCTETS ? serial : undefined;
+  return serial.length <= 2 * MAX_SERIAL_BYTES ? serial : undefined;
 }
 
 /** Without what programs write around and between them. */

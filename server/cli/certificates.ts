@@ -29,7 +29,7 @@ import { read, show, withConfig } from './server-command.ts';
 
 const TITLES = ['SERIAL', 'EXPIRES', 'STATE', 'NAMES'];
 /** More would be a decision about the CA, and not about certificates. */
-const MOST_REVOKED = 10_000;
+const MAX_REVOKED = 10_000;
 const PREVIEW = 20;
 const AT_ONCE = 8;
 
@@ -81,10 +81,10 @@ export async function revokeCertificates(values: OptionValues, world: World): Pr
       server,
       '/admin/certs',
       { ...query, state: 'valid' },
-      MOST_REVOKED,
+      MAX_REVOKED,
     );
     if (found.next !== null)
-      throw new AdminFailure(`more than ${MOST_REVOKED} certificates match; use a narrower filter`);
+      throw new AdminFailure(`more than ${MAX_REVOKED} certificates match; use a narrower filter`);
     isDone = await revokeFound(server, values, world, found, reason);
   });
   return code === EXIT.ok && !isDone ? EXIT.failure : code;

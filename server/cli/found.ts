@@ -19,11 +19,11 @@ const MOST = 10_000;
 /** So many digits tell certificates apart, and stand for the whole serial number. */
 export const SERIAL_DIGITS = 12;
 /** Certificates that the issuance log proves have short ones, which differ at their end. */
-const MOST_SHOWN = 16;
+const MAX_SHOWN = 16;
 
 /** A serial number as lists have it. */
 export function listedSerial(serial: string): string {
-  return serial.length <= MOST_SHOWN ? serial : serial.slice(0, SERIAL_DIGITS);
+  return serial.length <= MAX_SHOWN ? serial : serial.slice(0, SERIAL_DIGITS);
 }
 
 /** What the command line asks for, by the name that the server gives it. */

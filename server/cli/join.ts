@@ -47,7 +47,7 @@ export async function joinCluster(values: OptionValues, world: World): Promise<E
   const obstacle = file.obstacle();
   if (obstacle) throw new OperatorError(obstacle);
   // Loaded here: its HTTP client takes longer to load than other commands need in all.
-  const { enquire } = await import('../peer/enquire.ts');
+  const { enquire } = await import('../peer/join-config.ts');
   const { told, ...way } = await enquire(url, clusterSecret(url));
   if (told) requireFiles(url, told);
   const text = joinedConfig(told ?? UNKNOWN, way);

@@ -3,7 +3,7 @@
 // exits with 1. Never here: how a log is proven (server/issuance-log/audit.ts).
 
 import { writeFileSync } from 'node:fs';
-import type { LogStanding } from '../../core/issuance-log/status.ts';
+import type { LogStatus } from '../../core/issuance-log/status.ts';
 import { entryHash } from '../../core/issuance-log/tree-hash.ts';
 import { logIdOf, nameOf } from '../../core/issuance-log/trust-anchor.ts';
 import { equalBytes, fromBase64 } from '../../core/lib/bytes.ts';
@@ -52,7 +52,7 @@ interface CertificatePage {
 
 const NAME = 'akamu log verify';
 /** So many serial numbers are told; the rest is a number. */
-const MOST_TOLD = 100;
+const MAX_TOLD = 100;
 /** How often the log may have grown without a certificate. */
 const GRACE_INTERVALS = 2;
 /** Certificates begin an hour before they are made. */
@@ -234,15 +234,15 @@ async function requireAll(
 ): Promise<void> {
   const { missing = [] } = certificates ?? {};
   if (config === undefined || missing.length === 0) return;
-  const rest = missing.length > MOST_TOLD ? [`and ${missing.length - MOST_TOLD} more`] : [];
+  const rest = missing.length > MAX_TOLD ? [`and ${missing.length - MAX_TOLD} more`] : [];
   const answer = await askAdmin(config, 'GET', '/admin/log');
-  const { stopped } = read<Pick<LogStanding, 'stopped'>>(answer, 'stopped');
+  const { stopped } = read<Pick<LogStatus, 'stopped'>>(answer, 'stopped');
   const why =
     stopped === null
       ? 'The log is not stalled, so find out who added them to the database.'
       : `The log is stalled: ${stopped}.`;
   const many = `${missing.length} of this node's certificates are missing from the log:`;
-  throw new OperatorError([many, ...missing.slice(0, MOST_TOLD), ...rest, why].join('\n'));
+  throw new OperatorError([many, ...missing.slice(0, MAX_TOLD), ...rest, why].join('\n'));
 }
 
 /** Two signed checkpoints that contradict each other are worth keeping. */

@@ -104,12 +104,12 @@ function tell(
 
 /** What an entry stands for, or why that cannot be said. */
 function certificateBehind({ serial, der, entry }: KnownEntry): LoggedCertificate | string {
-  const octets = fromBase64(entry)!;
-  const logged = readEntry(octets);
+  const bytes = fromBase64(entry)!;
+  const logged = readEntry(bytes);
   if (logged?.type === FORMAT.certificateEntry) return readLogEntry(logged.data);
   if (der === null) return `certificate ${serial} is no longer stored on this node`;
   const certificate = fromBase64(der)!;
-  if (entriesFor(certificate).some((each) => equalBytes(each, octets)))
+  if (entriesFor(certificate).some((each) => equalBytes(each, bytes)))
     return parseCertificate(certificate);
   return `certificate ${serial} in the database does not match its log entry`;
 }

@@ -16,10 +16,10 @@ interface Judgement {
 }
 
 export async function handOverReply(values: OptionValues, world: World): Promise<ExitCode> {
-  const octets = mailIn(textOption(values, 'FILE')!, world);
-  if (typeof octets === 'number') return octets;
+  const bytes = mailIn(textOption(values, 'FILE')!, world);
+  if (typeof bytes === 'number') return bytes;
   const code = await withConfig('akamu mail-reply', values, world, async (server) => {
-    const mail = Buffer.from(octets).toString('base64');
+    const mail = Buffer.from(bytes).toString('base64');
     const answer = await askAdmin(server, 'POST', '/admin/mail-replies', { mail });
     show(values, world, read<Judgement>(answer, 'proven'), ({ proven, detail }) => {
       return `${proven ? 'accepted' : 'rejected'}: ${detail}\n`;

@@ -1,7 +1,7 @@
 // `akamu node …`: what a node of a cluster is called and known by, and who is let in or out.
 // Invariant: only `identity` works on a server that is down, and it changes nothing then.
 
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { type Config, loadConfig, renderErrors } from '../../io/config/index.ts';
 import { readTextFile } from '../../io/files/operator-file.ts';
 import { readDescriptor } from '../../io/identity/descriptor.ts';

@@ -10,7 +10,7 @@ import * as assert from 'uvu/assert';
 import { toBase64Url } from '../../core/lib/bytes.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import { fromPem } from '../../io/files/pem.ts';
-import { recallTask } from '../duty/recalls.ts';
+import { recallTask } from '../jobs/recalls.ts';
 import { isWithdrawn } from '../node/own-certificate.ts';
 import { openReader } from '../node/store.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
@@ -48,8 +48,8 @@ const akamu = (...args: string[]): Promise<CommandRun> => runCommand([...args, '
 function renewalIdOf(pem: string): string {
   const { extensions, serial } = parseCertificate(fromPem(pem)[0]!.der);
   const { value } = findExtension(extensions, 'authorityKeyIdentifier')!;
-  const octets = Buffer.from(serial.replace(/^(?=[89a-f])/, '00'), 'hex');
-  return `${toBase64Url(readAuthorityKeyIdentifier(value)!)}.${toBase64Url(octets)}`;
+  const bytes = Buffer.from(serial.replace(/^(?=[89a-f])/, '00'), 'hex');
+  return `${toBase64Url(readAuthorityKeyIdentifier(value)!)}.${toBase64Url(bytes)}`;
 }
 
 interface Item {

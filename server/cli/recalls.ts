@@ -1,6 +1,6 @@
 // `akamu recall …`: has clients renew many certificates now, shows how far that is, and ends it.
 // Invariant: what is recalled is exactly what was shown before and agreed to.
-// Never here: what becomes of a recall (server/duty/recalls.ts).
+// Never here: what becomes of a recall (server/jobs/recalls.ts).
 
 import { DAY_MS } from '../../core/lib/time.ts';
 import type { CertificateItem } from '../records/certificates.ts';

@@ -41,14 +41,14 @@ function readLine(question: string): Promise<Line> {
       resolve({ answer, isEarly });
     };
     const giveUp = (): void => end(undefined);
-    const take = (length: number, [octet = CTRL_D]: Uint8Array): boolean => {
+    const take = (length: number, [byte = CTRL_D]: Uint8Array): boolean => {
       if (length === 0) return true;
-      if (octet === CTRL_C || octet === CTRL_D) giveUp();
-      else if (ENDS.includes(octet)) end(Buffer.from(line).toString('utf8'));
-      else line.push(octet);
+      if (byte === CTRL_C || byte === CTRL_D) giveUp();
+      else if (ENDS.includes(byte)) end(Buffer.from(line).toString('utf8'));
+      else line.push(byte);
       return !input.destroyed;
     };
-    // One octet at a time: what was read cannot be given back.
+    // One byte at a time: what was read cannot be given back.
     const onread = { buffer: new Uint8Array(1), callback: take };
     const input = new ReadStream(STDIN, { onread } as ConstructorParameters<typeof ReadStream>[1]);
     process.once('SIGINT', giveUp);

@@ -1,6 +1,6 @@
 // Whether the clock of this machine can be right: it cannot be earlier than this program.
 // Invariant: a clock that is wrong only costs a start that would make a CA. Never here: the clocks of
-// other nodes (core/gossip/sweep-clock.ts).
+// other nodes (core/gossip/expiry-clock.ts).
 
 import { statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

@@ -3,15 +3,15 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { WebResponse } from '../../core/contract/effect.ts';
-import { refusal } from '../../core/step/command-answer.ts';
+import { refusal } from '../../core/runtime/result.ts';
 import type { Log } from '../../io/log.ts';
 import type { Metrics } from '../../io/metrics.ts';
 import type { ServerSide } from '../admin/route.ts';
 import type { OperatorView } from '../node/engine.ts';
 import { Endpoints, type PeerView } from '../peer/endpoints.ts';
 import { Intake } from '../peer/intake.ts';
-import { Notices } from '../peer/notices.ts';
 import { GOSSIP_PATHS, type GossipPathName } from '../peer/paths.ts';
+import { Notices } from '../peer/peer-log.ts';
 import { Authentication, type AuthenticationOptions } from './authentication.ts';
 import { send } from './http.ts';
 import { OperatorRoutes } from './operator.ts';

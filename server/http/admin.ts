@@ -3,7 +3,7 @@
 
 import type { RequestListener, Server } from 'node:http';
 import type { WebResponse } from '../../core/contract/effect.ts';
-import { refusal } from '../../core/step/command-answer.ts';
+import { refusal } from '../../core/runtime/result.ts';
 import type { Log } from '../../io/log.ts';
 import { METRICS_CONTENT_TYPE } from '../../io/metrics.ts';
 import type { Engine } from '../node/engine.ts';

@@ -1,15 +1,15 @@
 // Who asks: finds the operator behind a request to the admin listener, by his token, by the session of
 // his browser, or as whoever can read the key of the CA on this host.
 // Invariant: what is shown in clear over a network proves nothing; a node never counts as an operator.
-// Never here: what somebody may do (server/admin/routes.ts), what makes an operator (core/operator).
+// Never here: what somebody may do (server/admin/routes.ts), what makes an operator (core/operators).
 
 import type { IncomingMessage } from 'node:http';
-import type { AdminErrorCode } from '../../core/contract/admin-error.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { OperatorProof } from '../../core/contract/operator-command.ts';
 import type { Role } from '../../core/contract/role.ts';
-import type { Tokenless } from '../../core/operator/tokenless.ts';
-import { refusal } from '../../core/step/command-answer.ts';
+import type { Tokenless } from '../../core/operators/tokenless.ts';
+import type { AdminErrorCode } from '../../core/runtime/error-code.ts';
+import { refusal } from '../../core/runtime/result.ts';
 import type { AdminConfig } from '../../io/config/index.ts';
 import { json } from '../admin/answer.ts';
 import type { FirstLogin } from '../admin/first-login.ts';
@@ -20,8 +20,8 @@ import { proofOf, type Session, stateOf } from '../admin/session.ts';
 import { newToken, readToken } from '../admin/token.ts';
 import type { Report } from '../node/audit-log.ts';
 import type { OperatorSide, OperatorView } from '../node/engine.ts';
-import { LOG_PACE } from '../peer/notices.ts';
-import { Paced } from '../peer/paced.ts';
+import { LOG_PACE } from '../peer/peer-log.ts';
+import { Paced } from '../peer/rate-limited-log.ts';
 import { addressOf, certificateIn, isFromHere, isFromPage, isOwnAddress } from './caller.ts';
 import { SessionCookie, withCookie } from './session-cookie.ts';
 

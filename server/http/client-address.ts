@@ -14,7 +14,7 @@ import type { Config } from '../../io/config/index.ts';
 
 /** Of IPv6 one customer has at least so many bits to himself. */
 const IPV6_BITS = 64;
-const MOST_HOPS = 16;
+const MAX_HOPS = 16;
 
 export type ClientAddress = (message: IncomingMessage) => string | undefined;
 
@@ -39,34 +39,34 @@ export function clientAddress(trusted: readonly string[]): ClientAddress {
   const networks = trusted.map((text) => parseNetwork(text)).filter((one) => one !== undefined);
   return ({ socket, headers }) => {
     const isSocket = socket.remoteAddress === undefined && socket.localPort === undefined;
-    const own = octetsOf(socket.remoteAddress ?? '');
+    const own = bytesOf(socket.remoteAddress ?? '');
     // Who can open a Unix socket is on this machine, and has been let in.
     if (!isSocket && !(own && isTrusted(networks, own))) return own && textOf(own);
-    const told = [headers['x-forwarded-for'] ?? []].flat().join(',').split(',').slice(-MOST_HOPS);
+    const told = [headers['x-forwarded-for'] ?? []].flat().join(',').split(',').slice(-MAX_HOPS);
     let client = own;
     for (const entry of told.reverse()) {
-      const octets = octetsOf(entry.trim());
-      if (octets === undefined) break;
-      client = octets;
-      if (!isTrusted(networks, octets)) break;
+      const bytes = bytesOf(entry.trim());
+      if (bytes === undefined) break;
+      client = bytes;
+      if (!isTrusted(networks, bytes)) break;
     }
     return client && textOf(client);
   };
 }
 
-function isTrusted(networks: readonly IpNetwork[], octets: Uint8Array): boolean {
-  return networks.some((network) => covers(network, octets));
+function isTrusted(networks: readonly IpNetwork[], bytes: Uint8Array): boolean {
+  return networks.some((network) => covers(network, bytes));
 }
 
 /** IPv4 in the form that IPv6 sockets show is IPv4; some proxies add a port, or write brackets. */
-function octetsOf(text: string): Uint8Array | undefined {
+function bytesOf(text: string): Uint8Array | undefined {
   const [, bracketed] = /^\[([^\]]+)\](?::\d+)?$/.exec(text) ?? [];
   const [, plain] = /^(?:::ffff:)?(\d+\.\d+\.\d+\.\d+)(?::\d+)?$/i.exec(bracketed ?? text) ?? [];
   return ipToBytes(plain ?? bracketed ?? text.replace(/%.*$/, ''));
 }
 
-function textOf(octets: Uint8Array): string {
-  if (octets.length === 4) return bytesToIp(octets);
-  const prefix = octets.map((octet, index) => (index * 8 < IPV6_BITS ? octet : 0));
+function textOf(bytes: Uint8Array): string {
+  if (bytes.length === 4) return bytesToIp(bytes);
+  const prefix = bytes.map((byte, index) => (index * 8 < IPV6_BITS ? byte : 0));
   return networkText({ prefix, bits: IPV6_BITS });
 }

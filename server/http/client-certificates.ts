@@ -9,7 +9,7 @@ import type { Config } from '../../io/config/index.ts';
 import { readCertificates } from '../../io/files/credentials.ts';
 import type { Log } from '../../io/log.ts';
 import type { CertificateAuthority } from '../ca/ca.ts';
-import { Notices } from '../peer/notices.ts';
+import { Notices } from '../peer/peer-log.ts';
 
 /** What the listener asks of clients. `own`: the CAs of this server. Throws when a file is of no use. */
 export function clientTrust(

@@ -14,12 +14,12 @@ import type { WebResponse } from '../../core/contract/effect.ts';
 import type { BodyFault, WebRequest } from '../../core/contract/input.ts';
 import type { Log } from '../../io/log.ts';
 import type { Answerer } from '../node/engine.ts';
-import { Notices } from '../peer/notices.ts';
+import { Notices } from '../peer/peer-log.ts';
 import { isGone } from './caller.ts';
 import { chainAsAsked } from './chain-format.ts';
 import type { ClientAddress } from './client-address.ts';
 
-/** Time and size bounds of a listener, milliseconds and octets. */
+/** Time and size bounds of a listener, milliseconds and bytes. */
 export const HTTP_LIMITS = {
   headersTimeoutMs: 10_000,
   requestTimeoutMs: 30_000,
@@ -37,7 +37,7 @@ export const HTTP_LIMITS = {
   connections: 10_000,
 } as const;
 
-/** How long a body may be, octets. */
+/** How long a body may be, bytes. */
 export interface EdgeOptions {
   readonly maxBodyBytes: number;
   readonly client?: ClientAddress;
@@ -69,7 +69,7 @@ export function createServer(handler: RequestListener, log?: Log, tls?: ServerOp
           listener,
         );
   server.maxConnections = HTTP_LIMITS.connections;
-  // headersTimeout begins with the first octet; a client that sends none would stay for good.
+  // headersTimeout begins with the first byte; a client that sends none would stay for good.
   server.setTimeout(HTTP_LIMITS.silenceMs);
   return server;
 }
@@ -122,13 +122,13 @@ export function send(message: IncomingMessage, reply: ServerResponse, response: 
     reply.writeHead(304, headers).end();
     return;
   }
-  const octets = Buffer.byteLength(body);
-  if (response.status !== 204) headers.push('Content-Length', String(octets));
+  const bytes = Buffer.byteLength(body);
+  if (response.status !== 204) headers.push('Content-Length', String(bytes));
   const isRefusedEarly = !message.complete && hasBody(message);
   if (isRefusedEarly) headers.push('Connection', 'close');
   reply.writeHead(response.status, headers);
   // ASCII, which nearly every answer is, is written as it stands.
-  const encoding = octets === body.length ? 'latin1' : 'utf8';
+  const encoding = bytes === body.length ? 'latin1' : 'utf8';
   const content = message.method === 'HEAD' ? '' : body;
   if (!isRefusedEarly) {
     reply.end(content, encoding);

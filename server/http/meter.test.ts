@@ -21,7 +21,7 @@ const AGAIN: Effect = { kind: 'validate', authorization: 'a', request: ATTEMPT }
 function stored(status: string): Effect {
   const dot = { origin: 'a.1', seq: 1 };
   const record = { kind: 'authorization', id: 'a', fields: { status }, dot };
-  return { kind: 'persist', records: [record], forget: [], facts: new Map() };
+  return { kind: 'persist', records: [record], forget: [], metadata: new Map() };
 }
 
 test('a challenge that is tried again counts as invalid once, when it is given up', () => {
@@ -35,7 +35,7 @@ test('a challenge that is tried again counts as invalid once, when it is given u
   input(NOW, FAILED);
   effect(stored('invalid'));
   // What a peer tells was counted where it was found out.
-  input(NOW, { kind: 'told', from: 'b', page: null });
+  input(NOW, { kind: 'sync-response', from: 'b', page: null });
   effect(stored('invalid'));
   const lines = metrics.render().split('\n');
   assert.equal(

@@ -5,6 +5,7 @@
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { EventKind } from '../../core/contract/event.ts';
 import type { Input } from '../../core/contract/input.ts';
+import { labelOf } from '../../core/contract/labels.ts';
 import type { AttemptedType } from '../../core/contract/validation.ts';
 import type { ChannelStats } from '../../io/channel/channel.ts';
 import type { Watch } from '../../io/driver/driver.ts';
@@ -43,7 +44,7 @@ export function observeRequests(metrics: Metrics, log: Log): Observer {
 /** Makes a function that renders all metrics, with sizes as they are now. */
 export function exposition(metrics: Metrics, engine: Engine): () => string {
   let seen = { reads: 0, commits: 0, recordsWritten: 0 };
-  let sealed = { octetsIn: 0, octetsOut: 0 };
+  let sealed = { bytesIn: 0, bytesOut: 0 };
   return () => {
     const { storeStats, gauges, channelStats } = engine;
     if (channelStats !== undefined) sealed = countSealed(metrics, sealed, channelStats);
@@ -75,18 +76,18 @@ function countStore(metrics: Metrics, seen: Counted, stats: StoreStats): Counted
   return { reads: stats.reads, commits: stats.commits, recordsWritten: stats.recordsWritten };
 }
 
-type Sealed = Pick<ChannelStats, 'octetsIn' | 'octetsOut'>;
+type Sealed = Pick<ChannelStats, 'bytesIn' | 'bytesOut'>;
 
 /** Adds what a channel has carried since the last scrape; a new one starts from nothing. */
 function countSealed(metrics: Metrics, seen: Sealed, stats: Sealed): Sealed {
   for (const [direction, name] of [
-    ['in', 'octetsIn'],
-    ['out', 'octetsOut'],
+    ['in', 'bytesIn'],
+    ['out', 'bytesOut'],
   ] as const) {
     const since = stats[name] >= seen[name] ? stats[name] - seen[name] : stats[name];
     metrics.increment('akamu_gossip_sealed_bytes_total', { direction }, since);
   }
-  return { octetsIn: stats.octetsIn, octetsOut: stats.octetsOut };
+  return { bytesIn: stats.bytesIn, bytesOut: stats.bytesOut };
 }
 
 /** What the server asks of its own core. */
@@ -99,19 +100,19 @@ const SILENT: ReadonlySet<string> = new Set([
 ]);
 
 function countInput(metrics: Metrics, input: Input): void {
-  metrics.increment('akamu_core_inputs_total', { kind: input.kind });
+  metrics.increment('akamu_core_inputs_total', { kind: labelOf(input.kind) });
   switch (input.kind) {
-    case 'administer':
+    case 'command':
       if (SILENT.has(input.command.kind)) return;
       metrics.increment('akamu_operator_commands_total', { command: input.command.kind });
       return;
-    case 'told':
+    case 'sync-response':
       countExchange(metrics, input.from, 'told');
       return;
     case 'unreachable':
       countExchange(metrics, input.peer, 'unreachable');
       return;
-    case 'asked':
+    case 'sync-request':
       metrics.increment('akamu_gossip_asked_total');
       return;
     case 'relayed':

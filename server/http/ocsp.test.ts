@@ -10,7 +10,7 @@ import type { OcspAnswer } from '../node/ocsp.ts';
 import type { OcspFailure } from '../x509/ocsp-response.ts';
 import { isOcspPost, withOcsp } from './ocsp.ts';
 
-/** Octets that need both signs of base64 that a path gives a meaning. */
+/** Bytes that need both signs of base64 that a path gives a meaning. */
 const REQUEST = Buffer.from('300300fbefbeffffff', 'hex');
 const DER = Buffer.from('an answer');
 const HOUR_MS = 3_600_000;
@@ -20,8 +20,8 @@ const asked: string[] = [];
 const routes: string[] = [];
 const lines: string[] = [];
 const responses = {
-  answer: async (octets: Uint8Array) => {
-    asked.push(Buffer.from(octets).toString('hex'));
+  answer: async (bytes: Uint8Array) => {
+    asked.push(Buffer.from(bytes).toString('hex'));
     return answer();
   },
 };

@@ -16,9 +16,9 @@ type Responses = Pick<OcspResponses, 'answer'>;
 
 const PATH = `/${CA_PATHS.ocsp}`;
 /** Sixteen certificates, a nonce, and the signature that some clients add. */
-const MOST_OCTETS = 16_384;
+const MAX_BYTES = 16_384;
 /** How long a cache may keep a revocation from being seen, seconds. */
-const MOST_AGE_SECS = 300;
+const MAX_AGE_SECS = 300;
 
 /** Puts the responder in front of another listener. */
 export function withOcsp(
@@ -64,7 +64,7 @@ async function posted(
   intake: Intake,
   responses: Responses,
 ): Promise<OcspAnswer | OcspFailure | 'gone'> {
-  const answer = await intake.take(message, MOST_OCTETS, (body) => responses.answer(body));
+  const answer = await intake.take(message, MAX_BYTES, (body) => responses.answer(body));
   if (answer === 'too large') return 'malformedRequest';
   return answer === 'busy' ? 'tryLater' : answer;
 }
@@ -106,7 +106,7 @@ function caching(
   nowMs: number,
 ): (readonly [string, string])[] {
   const leftSecs = Math.floor((nextUpdateMs - nowMs) / 1000);
-  const age = Math.max(0, Math.min(MOST_AGE_SECS, leftSecs));
+  const age = Math.max(0, Math.min(MAX_AGE_SECS, leftSecs));
   return [
     ['Cache-Control', `max-age=${age}, public, no-transform, must-revalidate`],
     ['ETag', `"${hash('sha256', der)}"`],

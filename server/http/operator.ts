@@ -4,7 +4,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import type { WebResponse } from '../../core/contract/effect.ts';
-import { refusal } from '../../core/step/command-answer.ts';
+import { refusal } from '../../core/runtime/result.ts';
 import {
   type Asked,
   Beyond,
@@ -23,7 +23,7 @@ import { addressOf, isEncrypted, isForged, isFromHere, searchOf } from './caller
 import type { Refusals } from './refusals.ts';
 import { withCookie } from './session-cookie.ts';
 
-const MAX_OCTETS = 64 * 1024;
+const MAX_BYTES = 64 * 1024;
 const STOPPED = refusal('unavailable', 'this node is not running', "check the node's log");
 const FORGED = refusal(
   'cross_site_request',
@@ -83,14 +83,14 @@ export class OperatorRoutes {
       const fix = 'send Content-Type: application/json, even without a body';
       return refusal('unsupported_media_type', 'the content type must be application/json', fix);
     }
-    const { maxOctets = MAX_OCTETS } = found.route;
-    const answer = await this.#intake.take(message, maxOctets, async (octets) => {
-      const identified = await this.#identify(found, message, octets);
+    const { maxBytes = MAX_BYTES } = found.route;
+    const answer = await this.#intake.take(message, maxBytes, async (bytes) => {
+      const identified = await this.#identify(found, message, bytes);
       if (identified === undefined) return STOPPED;
       if ('refused' in identified) return identified.refused;
       const { who, cookie } = identified;
       if (searchOf(message) === TRIAL) return ALLOWED;
-      const response = await this.#run(found, who, message, octets);
+      const response = await this.#run(found, who, message, bytes);
       if (message.method !== 'GET') await this.#server.audit.settled();
       return cookie === undefined ? response : withCookie(response, cookie);
     });
@@ -98,7 +98,7 @@ export class OperatorRoutes {
     if (answer === 'gone') return undefined;
     if (answer === 'busy')
       return refusal('unavailable', 'too many requests in progress', 'retry in a moment');
-    return refusal('too_large', 'the request body is too large', `send at most ${maxOctets} bytes`);
+    return refusal('too_large', 'the request body is too large', `send at most ${maxBytes} bytes`);
   }
 
   /**
@@ -130,10 +130,10 @@ export class OperatorRoutes {
   async #identify(
     found: Found,
     message: IncomingMessage,
-    octets: Uint8Array,
+    bytes: Uint8Array,
   ): Promise<Identified | undefined> {
     if (found.route.least === 'nobody') return { who: NOBODY };
-    const identified = await this.#authentication.identify(message, octets);
+    const identified = await this.#authentication.identify(message, bytes);
     if (identified === undefined || 'refused' in identified) return identified;
     const refused = await this.#refuse(identified.who, found, message);
     return refused === undefined ? identified : { refused };
@@ -164,11 +164,11 @@ export class OperatorRoutes {
     found: Found,
     who: Caller,
     message: IncomingMessage,
-    octets: Uint8Array,
+    bytes: Uint8Array,
     search: string = searchOf(message),
   ): Promise<WebResponse> {
     try {
-      return (await found.route.run(this.#ask(found, who, message, octets, search))) ?? STOPPED;
+      return (await found.route.run(this.#ask(found, who, message, bytes, search))) ?? STOPPED;
     } catch (error) {
       if (error instanceof Stopped) return STOPPED;
       if (error instanceof Beyond) return this.#noted(error.answer, who, found, message);
@@ -181,7 +181,7 @@ export class OperatorRoutes {
     { route, params }: Found,
     who: Caller,
     message: IncomingMessage,
-    octets: Uint8Array,
+    bytes: Uint8Array,
     search: string,
   ): Asked {
     const nodeOf = (): OperatorSide => {
@@ -193,7 +193,7 @@ export class OperatorRoutes {
       who,
       params: Object.fromEntries([...params].map(([name, text]) => [name, decode(text)])),
       query: readQuery(route.query, new URLSearchParams(search)),
-      body: readBody(route.body, octets.length === 0 ? undefined : parse(octets)),
+      body: readBody(route.body, bytes.length === 0 ? undefined : parse(bytes)),
       server: this.#server,
       session: {
         begin: (token) => this.#authentication.begin(message, token),
@@ -225,9 +225,9 @@ function decode(text: string): string {
   }
 }
 
-function parse(octets: Uint8Array): unknown {
+function parse(bytes: Uint8Array): unknown {
   try {
-    return JSON.parse(Buffer.from(octets).toString('utf8'));
+    return JSON.parse(Buffer.from(bytes).toString('utf8'));
   } catch {
     throw new Mistake('the request body is not valid JSON', 'send a JSON object');
   }

@@ -1,11 +1,11 @@
 // What operators tried although their role does not allow it, for the log and so for the audit log.
 // Invariant: of one operator and act a line comes at once; what follows is counted in one line after a
 // minute, the next after two, and in the end one an hour.
-// Never here: who may do what (server/admin/routes.ts), the pace itself (server/peer/paced.ts).
+// Never here: who may do what (server/admin/routes.ts), the pace itself (server/peer/rate-limited-log.ts).
 
 import type { Caller, Route } from '../admin/route.ts';
 import type { Report } from '../node/audit-log.ts';
-import { type Pace, Paced } from '../peer/paced.ts';
+import { type Pace, Paced } from '../peer/rate-limited-log.ts';
 
 const MINUTE_MS = 60_000;
 /** Subjects are operators times acts. */

@@ -1,4 +1,4 @@
-// Has an HTTP server speak TLS on the same port: the first octet of a connection says which it is.
+// Has an HTTP server speak TLS on the same port: the first byte of a connection says which it is.
 // So other nodes go on calling the admin listener in clear, with messages that are sealed themselves,
 // and operators call https:// at the same address.
 // Invariant: a connection belongs to the HTTP server either way, with its limits and its closing; one

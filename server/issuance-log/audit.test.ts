@@ -38,11 +38,11 @@ function served(size: number, odd?: number): ServedLog {
 /** `change` is what a liar or a bad disk makes of an answer. */
 function sourceOf(
   { resource }: Pick<ServedLog, 'resource'>,
-  change: (path: string, octets: Uint8Array) => Uint8Array | undefined = (_, octets) => octets,
+  change: (path: string, bytes: Uint8Array) => Uint8Array | undefined = (_, bytes) => bytes,
 ): LogSource {
   const read: LogSource['read'] = async (path) => {
-    const octets = await resource(path);
-    return octets && change(path, octets);
+    const bytes = await resource(path);
+    return bytes && change(path, bytes);
   };
   return { name: 'the log', read, patiently: (look) => look(), close: () => {} };
 }
@@ -71,8 +71,8 @@ async function expectFault(
   assert.match(found[1], what);
 }
 
-function flipped(octets: Uint8Array, at: number): Uint8Array {
-  const copy = Uint8Array.from(octets);
+function flipped(bytes: Uint8Array, at: number): Uint8Array {
+  const copy = Uint8Array.from(bytes);
   copy[at]! ^= 1;
   return copy;
 }
@@ -88,8 +88,8 @@ test('a log of another key, another name or a changed checkpoint is not believed
     /not signed by the trust anchor's key/,
   );
   await expectFault(audit(anchorOf(testLog(1, '32473.9'))), 'unsigned', /the trust anchor is for/);
-  const longer = (_: string, octets: Uint8Array): Uint8Array => {
-    return Buffer.from(Buffer.from(octets).toString().replace('\n3\n', '\n2\n'));
+  const longer = (_: string, bytes: Uint8Array): Uint8Array => {
+    return Buffer.from(Buffer.from(bytes).toString().replace('\n3\n', '\n2\n'));
   };
   await expectFault(audit(AUTHORITY, longer), 'unsigned', /modified after it was signed/);
   const nothing = (): Uint8Array => Buffer.from('nothing');
@@ -103,20 +103,20 @@ test('a log of another key, another name or a changed checkpoint is not believed
 
 test('what is cut, damaged, replaced or missing is found and named', async () => {
   const log = served(600);
-  const audit = (path: string, change: (octets: Uint8Array) => Uint8Array | undefined) => {
-    const source = sourceOf(log, (asked, octets) => (asked === path ? change(octets) : octets));
+  const audit = (path: string, change: (bytes: Uint8Array) => Uint8Array | undefined) => {
+    const source = sourceOf(log, (asked, bytes) => (asked === path ? change(bytes) : bytes));
     return auditLog({ source, ...LOOK });
   };
   const gone = (): undefined => undefined;
   await expectFault(audit('tile/entries/001', gone), 'missing', /is missing tile\/entries\/001/);
   await expectFault(audit('tile/0/002.p/88', gone), 'missing', /is missing tile\/0\/002.p\/88/);
-  const cut = (octets: Uint8Array): Uint8Array => octets.subarray(0, -1);
+  const cut = (bytes: Uint8Array): Uint8Array => bytes.subarray(0, -1);
   await expectFault(
     audit('tile/entries/001', cut),
     'damaged',
     /entries starting at 256 are truncated/,
   );
-  const last = (octets: Uint8Array): Uint8Array => flipped(octets, octets.length - 1);
+  const last = (bytes: Uint8Array): Uint8Array => flipped(bytes, bytes.length - 1);
   await expectFault(audit('tile/entries/001', last), 'damaged', /entry 511 .* was replaced/);
   await expectFault(audit('tile/0/000', last), 'damaged', /entry 255 .* was replaced/);
   await expectFault(
@@ -147,8 +147,8 @@ test('what was seen before has to be there for good', async () => {
     await expectFault(again(served(700, 7)), 'forked', /differ from those seen before/);
     await expectFault(again(served(700, size - 1)), 'forked', /differ from those seen before/);
     const log = served(700);
-    const bad = sourceOf(log, (path, octets) => {
-      return path.startsWith('tile/entries/002') ? flipped(octets, 20) : octets;
+    const bad = sourceOf(log, (path, bytes) => {
+      return path.startsWith('tile/entries/002') ? flipped(bytes, 20) : bytes;
     });
     await expectFault(
       auditLog({ source: bad, ...LOOK, seen }),

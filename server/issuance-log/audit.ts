@@ -30,7 +30,7 @@ export interface Passage {
   readonly hashes: readonly Uint8Array[];
 }
 
-const { tileWidth, hashOctets } = FORMAT;
+const { tileWidth, hashBytes } = FORMAT;
 /** Tiles that are asked for at a time. */
 const AHEAD = 6;
 
@@ -117,7 +117,7 @@ class Edge {
   grow(entries: readonly Uint8Array[]): readonly Tile[] {
     const tiles = { sha256, read: (level: number) => this.#hashes[level]! };
     const changed = grown(tiles, this.size, entries);
-    const full = changed.filter(({ hashes }) => hashes.length === tileWidth * hashOctets);
+    const full = changed.filter(({ hashes }) => hashes.length === tileWidth * hashBytes);
     for (const { level, hashes } of changed) {
       this.#hashes[level] = full.some((tile) => tile.level === level) ? new Uint8Array() : hashes;
     }
@@ -129,7 +129,7 @@ class Edge {
   requireSame({ start, hashes }: Passage, known: number): void {
     const before = this.#hashes[0] ?? new Uint8Array();
     const other = hashes.slice(0, known).findIndex((hash, at) => {
-      return !equalBytes(hash, before.subarray(at * hashOctets, (at + 1) * hashOctets));
+      return !equalBytes(hash, before.subarray(at * hashBytes, (at + 1) * hashBytes));
     });
     if (other < 0) return;
     throw new LogFault('damaged', `entry ${start + other} of the log has changed`);
@@ -143,9 +143,9 @@ async function newestCheckpoint({
   seen,
 }: Look): Promise<Checkpoint & { readonly note: string }> {
   const checkpoint = await source.patiently(async () => {
-    const octets = await source.read('checkpoint');
-    if (octets === undefined) return undefined;
-    const read = signedCheckpoint(authority, Buffer.from(octets).toString());
+    const bytes = await source.read('checkpoint');
+    if (bytes === undefined) return undefined;
+    const read = signedCheckpoint(authority, Buffer.from(bytes).toString());
     return { ...read, isDone: read.size >= (seen?.size ?? 0) };
   });
   if (checkpoint === undefined) {
@@ -221,7 +221,7 @@ async function readPassage(source: LogSource, index: number, size: number): Prom
   }
   const hashes = entries.map((entry) => entryHash(sha256, entry));
   hashes.forEach((hash, at) => {
-    if (equalBytes(hash, tile.subarray(at * hashOctets, (at + 1) * hashOctets))) return;
+    if (equalBytes(hash, tile.subarray(at * hashBytes, (at + 1) * hashBytes))) return;
     const what =
       `entry ${start + at} of the log was replaced or corrupted: ` +
       'it does not match the hash in its tile';
@@ -232,21 +232,21 @@ async function readPassage(source: LogSource, index: number, size: number): Prom
   throw new LogFault('unknown', `entry ${start + strange} of the log has an unknown type`);
 }
 
-/** The octets of a tile. One that has grown meanwhile may be there only as a whole. */
+/** The bytes of a tile. One that has grown meanwhile may be there only as a whole. */
 async function readTile(source: LogSource, name: TileName): Promise<Uint8Array> {
-  const octets = await source.patiently(async () => {
+  const bytes = await source.patiently(async () => {
     const found = await source.read(tilePath(name));
     if (found !== undefined) return { found, isDone: true };
     const whole = { ...name, width: tileWidth };
     const grownOne = name.width < tileWidth ? await source.read(tilePath(whole)) : undefined;
     return grownOne && { found: grownOne, isDone: true };
   });
-  if (octets !== undefined) return octets.found;
+  if (bytes !== undefined) return bytes.found;
   throw new LogFault('missing', `the log is missing ${tilePath(name)}`);
 }
 
 async function requireServed(source: LogSource, { level, index, hashes }: Tile): Promise<void> {
-  const width = hashes.length / hashOctets;
+  const width = hashes.length / hashBytes;
   if (width === 0) return;
   const name = { level, index, width };
   const served = await readTile(source, name);

@@ -129,7 +129,7 @@ test('MTC, Certificate Format: cosigners come shorter first, and none twice', ()
     [[3], [9], [1, 1]],
   );
   assert.is(readProof(encodeProof({ ...proof, signatures: [line(3), line(3)] })), undefined);
-  // The first id stands behind 18 octets of other fields and its own length.
+  // The first id stands behind 18 bytes of other fields and its own length.
   const swapped = Buffer.from(written);
   swapped[19] = 10;
   assert.is(readProof(swapped), undefined);

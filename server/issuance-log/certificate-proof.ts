@@ -40,7 +40,7 @@ export interface SubtreeSignature {
   readonly signature: Uint8Array;
 }
 
-const { hashOctets } = FORMAT;
+const { hashBytes } = FORMAT;
 const INDEX_BITS = 48n;
 
 export function encodeProof(proof: CertificateProof): Uint8Array {
@@ -64,9 +64,9 @@ export function readProof(bytes: Uint8Array): CertificateProof | undefined {
   const hashes = fields.vector(2);
   const signatures = readSignatures(fields.vector(2));
   if (!extensions || start === undefined || end === undefined || !hashes || !signatures) return;
-  if (!fields.isDone || hashes.length % hashOctets !== 0) return undefined;
-  const inclusion = Array.from({ length: hashes.length / hashOctets }, (_, at) => {
-    return hashes.subarray(at * hashOctets, (at + 1) * hashOctets);
+  if (!fields.isDone || hashes.length % hashBytes !== 0) return undefined;
+  const inclusion = Array.from({ length: hashes.length / hashBytes }, (_, at) => {
+    return hashes.subarray(at * hashBytes, (at + 1) * hashBytes);
   });
   return { extensions, subtree: { start, end }, inclusion, signatures };
 }

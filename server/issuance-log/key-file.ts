@@ -4,12 +4,12 @@
 
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { besideKeyText } from '../../core/issuance-log/beside-key.ts';
+import { voteFileText } from '../../core/issuance-log/vote-file.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { readKeyFile } from '../ca/checks.ts';
 import { dropPending, readIfPresent, settle, writePending } from '../ca/durable-files.ts';
 import { type CaKey, generateCaKey, type RandomBytes } from '../x509/keys.ts';
-import { votesFile } from './beside-key.ts';
+import { votesFile } from './vote-file.ts';
 
 export interface LogKey {
   readonly key: CaKey;
@@ -54,7 +54,7 @@ export function makeLogKey(path: string, founder: string, random: RandomBytes): 
   dropPending(votes);
   writePending({
     path: votes,
-    content: besideKeyText({ voter: founder, count: 0 }),
+    content: voteFileText({ voter: founder, count: 0 }),
     mode: 0o600,
   });
   settle(votes);

@@ -1,5 +1,5 @@
 // Signed notes (c2sp.org/signed-note): a text, and below it a line for each signature.
-// Invariant: what is read here is written again as the same octets. Never here: what a text says, and
+// Invariant: what is read here is written again as the same bytes. Never here: what a text says, and
 // whether a signature holds.
 
 import { concatBytes, fromBase64, toBase64 } from '../../core/lib/bytes.ts';
@@ -14,14 +14,14 @@ export interface Note {
 export interface NoteSignature {
   /** Of the key, by those who made it. */
   readonly name: string;
-  /** Four octets that tell keys of one name apart. */
+  /** Four bytes that tell keys of one name apart. */
   readonly keyId: Uint8Array;
   readonly signature: Uint8Array;
 }
 
 /** The text asks for 16 at least. */
-const MOST_SIGNATURES = 64;
-const KEY_ID_OCTETS = 4;
+const MAX_SIGNATURES = 64;
+const KEY_ID_BYTES = 4;
 const LINE = /^— ([^\s+]+) ([A-Za-z0-9+/]+={0,2})$/u;
 /** All below U+0020 but the newline. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for.
@@ -49,17 +49,16 @@ export function readNote(note: string): Reading<Note> {
 export function readSignatureLines(lines: string): Reading<readonly NoteSignature[]> {
   if (!lines.endsWith('\n')) return refused('its last line is truncated');
   const all = lines.slice(0, -1).split('\n');
-  if (all.length > MOST_SIGNATURES)
-    return refused(`it has more than ${MOST_SIGNATURES} signatures`);
+  if (all.length > MAX_SIGNATURES) return refused(`it has more than ${MAX_SIGNATURES} signatures`);
   const signatures: NoteSignature[] = [];
   for (const line of all) {
     const [, name, base64 = ''] = LINE.exec(line) ?? [];
-    const octets = fromBase64(base64);
-    if (name === undefined || octets === undefined || octets.length <= KEY_ID_OCTETS) {
+    const bytes = fromBase64(base64);
+    if (name === undefined || bytes === undefined || bytes.length <= KEY_ID_BYTES) {
       return refused('a line after the blank line is not a signature');
     }
-    const keyId = octets.subarray(0, KEY_ID_OCTETS);
-    signatures.push({ name, keyId, signature: octets.subarray(KEY_ID_OCTETS) });
+    const keyId = bytes.subarray(0, KEY_ID_BYTES);
+    signatures.push({ name, keyId, signature: bytes.subarray(KEY_ID_BYTES) });
   }
   return { ok: true, value: signatures };
 }

@@ -19,7 +19,7 @@ export interface LogView {
 export const LOG_PATH = '/ca/log';
 const FIRST = `${LOG_PATH}/1/`;
 const TEXT = 'text/plain; charset=utf-8';
-const OCTETS = 'application/octet-stream';
+const BYTES = 'application/octet-stream';
 /** tlog-tiles, Checkpoints: some seconds at most. */
 const BRIEF = 'public, max-age=5';
 const FOR_GOOD = 'public, max-age=31536000, immutable';
@@ -55,8 +55,8 @@ export async function answerTo(view: LogView, path: string): Promise<WebResponse
   }
   if (tile.width > widthIn(checkpoint.size, tile))
     return missing('this tile is beyond the end of the log');
-  const octets = await contentOf(reader, tile);
-  return octets === undefined ? AWAY : page(200, OCTETS, octets, FOR_GOOD);
+  const bytes = await contentOf(reader, tile);
+  return bytes === undefined ? AWAY : page(200, BYTES, bytes, FOR_GOOD);
 }
 
 async function contentOf(
@@ -64,7 +64,7 @@ async function contentOf(
   { level, index, width }: TileName,
 ): Promise<Uint8Array | undefined> {
   if (level !== 'entries') {
-    return (await reader.tile(level, index))?.subarray(0, width * FORMAT.hashOctets);
+    return (await reader.tile(level, index))?.subarray(0, width * FORMAT.hashBytes);
   }
   const entries = await reader.entries(index);
   if (entries.length < width) return undefined;

@@ -29,7 +29,7 @@ type Patience = <T extends { readonly isDone: boolean }>(
 ) => Promise<T | undefined>;
 
 /** A full bundle of the longest entries. */
-const MOST_OCTETS = 256 * (65_535 + 2);
+const MAX_BYTES = 256 * (65_535 + 2);
 const SILENCE_MS = 20_000;
 const CONNECTIONS = 8;
 /** A node that starts, or has much to do, says so, and is asked again. */
@@ -60,8 +60,8 @@ function folder(place: string): LogSource {
   }
   const read = async (path: string): Promise<Uint8Array | undefined> => {
     try {
-      const octets = await readFile(join(root, path));
-      return path === 'checkpoint' ? asServed(octets) : octets;
+      const bytes = await readFile(join(root, path));
+      return path === 'checkpoint' ? asServed(bytes) : bytes;
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (code === 'ENOENT' || code === 'ENOTDIR') return undefined;
@@ -72,12 +72,12 @@ function folder(place: string): LogSource {
 }
 
 /** A checkpoint as it was before editors and mail programs had it. */
-function asServed(octets: Uint8Array): Uint8Array {
-  const lines = decodeText(octets)
+function asServed(bytes: Uint8Array): Uint8Array {
+  const lines = decodeText(bytes)
     ?.trim()
     .split(/\r\n?|\n/);
   return lines === undefined
-    ? octets
+    ? bytes
     : Buffer.from(`${lines.map((line) => line.trimEnd()).join('\n')}\n`);
 }
 
@@ -153,11 +153,11 @@ async function collect(message: IncomingMessage): Promise<Uint8Array> {
   let length = 0;
   for await (const chunk of message) {
     length += (chunk as Buffer).length;
-    if (length > MOST_OCTETS)
+    if (length > MAX_BYTES)
       throw new OperatorError('the response is too large to be part of a log');
     chunks.push(chunk as Buffer);
   }
   const body = Buffer.concat(chunks);
   if (message.headers['content-encoding'] !== 'gzip') return body;
-  return decompress(body, { maxOutputLength: MOST_OCTETS });
+  return decompress(body, { maxOutputLength: MAX_BYTES });
 }

@@ -6,9 +6,9 @@ import type { Tiles } from '../../core/issuance-log/tiles.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import type { LogReader } from '../../io/store/log-reader.ts';
 
-const { tileWidth, hashOctets } = FORMAT;
-const NO_HASH = new Uint8Array(hashOctets);
-const NO_TILE = new Uint8Array(tileWidth * hashOctets);
+const { tileWidth, hashBytes } = FORMAT;
+const NO_HASH = new Uint8Array(hashBytes);
+const NO_TILE = new Uint8Array(tileWidth * hashBytes);
 
 /** `prove` runs twice: which tiles it reads does not depend on what stands in them. */
 export async function storedProof<T>(

@@ -6,8 +6,8 @@
 import type { AuditPlace, AuditTold } from '../../core/contract/audit-command.ts';
 import type { EffectOf } from '../../core/contract/effect.ts';
 import { type AuditChain, describe, type Event } from '../../core/contract/event.ts';
+import { sameJson } from '../../core/crdt/canonical.ts';
 import { auditLine } from '../../core/object/audit-trail.ts';
-import { sameJson } from '../../core/record/canonical.ts';
 import type { Log } from '../../io/log.ts';
 import { AuditFeed, type Outlet, type ReadPages } from './audit-feed.ts';
 import type { OperatorSide } from './engine.ts';

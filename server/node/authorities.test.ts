@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Record } from '../../core/record/record.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import { type Config, readConfig } from '../../io/config/index.ts';
 import { createLog, type Log } from '../../io/log.ts';
 import type { Store } from '../../io/store/store.ts';

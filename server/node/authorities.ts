@@ -4,10 +4,10 @@
 
 import { hash, randomBytes } from 'node:crypto';
 import { existsSync, statSync } from 'node:fs';
-import { type CaFile, caFileIn } from '../../core/acme/ca-files.ts';
+import { type CaFile, caFileIn } from '../../core/ca/files.ts';
 import { constraintAgainst } from '../../core/contract/name-constraints.ts';
 import { toHex } from '../../core/lib/bytes.ts';
-import { certificateMade } from '../../core/object/records.ts';
+import { certificateSpec } from '../../core/object/records.ts';
 import type { CaConfig, Config } from '../../io/config/index.ts';
 import { fromPem } from '../../io/files/pem.ts';
 import type { Log } from '../../io/log.ts';
@@ -108,7 +108,7 @@ async function forgottenKeyIds(
   let afterId = '';
   for (;;) {
     const page = await store.select({ kind: 'certificate', afterId, limit: PAGE });
-    if (page.some((record) => certificateMade(record).ca === id)) return new Set();
+    if (page.some((record) => certificateSpec(record).ca === id)) return new Set();
     if (page.length < PAGE) return undefined;
     afterId = page.at(-1)!.id;
   }

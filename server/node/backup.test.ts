@@ -164,15 +164,15 @@ test('a key in DER comes back whole, and one beside its certificate stays privat
       path('key.pem'),
     );
     writeFileSync(path('akamu.toml'), both);
-    const octets = Uint8Array.from({ length: 256 }, (_, octet) => octet);
-    writeFileSync(path('key.pem'), octets);
+    const bytes = Uint8Array.from({ length: 256 }, (_, byte) => byte);
+    writeFileSync(path('key.pem'), bytes);
     writeFileSync(path('secret'), Buffer.from('\ufeffcorrect horse\r\n', 'utf16le'));
     assert.is((await akamu('backup', path('b'), '--ca-files', path('secret'))).code, 0);
     for (const name of ['key.pem', 'akamu.db']) rmSync(path(name));
     writeFileSync(path('secret'), 'correct horse');
     const restored = await akamu('restore', path('b'), '--ca-files', path('secret'));
     assert.is(restored.code, 0, restored.err);
-    assert.equal(new Uint8Array(readFileSync(path('key.pem'))), octets);
+    assert.equal(new Uint8Array(readFileSync(path('key.pem'))), bytes);
     assert.is(statSync(path('key.pem')).mode & 0o777, 0o600);
   }));
 

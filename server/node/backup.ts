@@ -23,7 +23,7 @@ import { databasePlace, openSnapshot, openStore } from './store.ts';
 
 /** RFC 7914: 128 MiB and some tenths of a second for each guess. */
 const SCRYPT = { N: 131_072, r: 8, p: 1, maxmem: 268_435_456 } as const;
-const SALT_OCTETS = 16;
+const SALT_BYTES = 16;
 const CONTEXT = 'files of certificate authorities';
 const PRIVATE = 0o600;
 const PUBLIC = 0o644;
@@ -137,7 +137,7 @@ function filesOf(config: Places): readonly CaFile[] {
 function sealFiles(config: Places, passphrase: string): Uint8Array {
   const texts = filesOf(config).map(({ name, path }) => [name, readIfPresent(path)] as const);
   const present = texts.filter(([, text]) => text !== undefined);
-  const salt = randomBytes(SALT_OCTETS);
+  const salt = randomBytes(SALT_BYTES);
   const box = seal(keyOf(passphrase, salt), CONTEXT, Buffer.from(JSON.stringify(present)));
   return Buffer.concat([salt, box]);
 }
@@ -147,8 +147,8 @@ function unsealFiles(
   passphrase: string,
 ): ReadonlyMap<string, string> {
   if (sealed === undefined) throw new OperatorError('this backup contains no CA files');
-  const key = keyOf(passphrase, sealed.subarray(0, SALT_OCTETS));
-  const content = unseal(key, CONTEXT, sealed.subarray(SALT_OCTETS));
+  const key = keyOf(passphrase, sealed.subarray(0, SALT_BYTES));
+  const content = unseal(key, CONTEXT, sealed.subarray(SALT_BYTES));
   if (content === undefined) throw new OperatorError('wrong passphrase for this backup');
   return new Map(JSON.parse(Buffer.from(content).toString()));
 }

@@ -2,11 +2,11 @@
 // Invariant: what all nodes of a cluster must have in common follows from the CA key and from
 // nothing else.
 
-import type { GossipOptions } from '../../core/cluster/cluster.ts';
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
+import type { DigestKey } from '../../core/crdt/digest.ts';
+import type { DeltaLimits } from '../../core/crdt/serve.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
+import type { GossipOptions } from '../../core/gossip/gossip.ts';
 import { assert } from '../../core/lib/assert.ts';
-import type { DigestKey } from '../../core/replica/digest.ts';
-import type { PageLimits } from '../../core/replica/serve.ts';
 import type { ChannelLimits } from '../../io/channel/channel.ts';
 import type { Config, GossipConfig } from '../../io/config/index.ts';
 import { parseListenAddress, urlOf } from '../../io/config/setting/address.ts';
@@ -18,11 +18,11 @@ import { GOSSIP_PATHS } from '../peer/paths.ts';
  * A page: large enough that a new node is in sync soon, small enough that merging one leaves ACME
  * requests waiting for some milliseconds only (`npm run bench -- join` shows it).
  */
-export const PAGE: PageLimits = { records: 500, octets: 512 * 1024 };
+export const PAGE: DeltaLimits = { records: 500, bytes: 512 * 1024 };
 /** A page for a new node, while no client waits: what each message costs is paid less often. */
-const BULK_PAGE: PageLimits = { records: 2_000, octets: 2 * 1024 * 1024 };
+const BULK_PAGE: DeltaLimits = { records: 2_000, bytes: 2 * 1024 * 1024 };
 /** What a sealed body may grow to when it is opened: a page and a push, and room. */
-const INFLATED_OCTETS = 64 * 1024 * 1024;
+const INFLATED_BYTES = 64 * 1024 * 1024;
 
 /** Where other nodes find this one's admin listener. */
 export function advertisedUrl({ gossip, admin }: Config, hostname: string): string {
@@ -64,8 +64,8 @@ export function channelLimits(config: GossipConfig): ChannelLimits {
   return {
     skewToleranceMs: config.clockSkewToleranceSecs * 1000,
     maxAgeMs: config.gossipEnvelopeMaxAgeSecs * 1000,
-    sealedOctets: GOSSIP_PATHS.sync.maxOctets,
-    inflatedOctets: INFLATED_OCTETS,
+    sealedBytes: GOSSIP_PATHS.sync.maxBytes,
+    inflatedBytes: INFLATED_BYTES,
   };
 }
 

@@ -42,7 +42,7 @@ export interface CosignerStatus {
 
 const LOOK_MS = 10_000;
 const TIMEOUT_MS = 15_000;
-const MOST_OCTETS = 65_536;
+const MAX_BYTES = 65_536;
 const BEHIND = 'the cosigner has seen more of the log than this node';
 
 export class Cosigners {
@@ -156,7 +156,7 @@ export class Cosigners {
       headers: { 'Content-Type': 'text/plain; charset=utf-8' },
       body,
       timeoutMs: TIMEOUT_MS,
-      maxOctets: MOST_OCTETS,
+      maxBytes: MAX_BYTES,
     });
   }
 }

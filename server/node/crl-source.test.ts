@@ -1,8 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Record } from '../../core/crdt/record.ts';
 import { toHex } from '../../core/lib/bytes.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
-import type { Record } from '../../core/record/record.ts';
 import { MemoryStore } from '../../io/store/memory.ts';
 import type { CertificateAuthority } from '../ca/ca.ts';
 import { type CrlContent, encodeEntries, type RevokedEntry } from '../x509/crl.ts';

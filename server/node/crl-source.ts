@@ -3,7 +3,7 @@
 // Invariant: it sees every revocation that was durable when it was asked.
 
 import { isCompromised, revocationReason } from '../../core/acme/compromise.ts';
-import { certificateMade, registerMember } from '../../core/object/records.ts';
+import { certificateSpec, registerMember } from '../../core/object/records.ts';
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
 import type { BuiltList, CrlOrder } from '../../io/driver/driver.ts';
 import type { Store } from '../../io/store/store.ts';
@@ -36,10 +36,10 @@ export async function buildList(
     });
     const entries: RevokedEntry[] = [];
     for (const certificate of page) {
-      if (certificateMade(certificate).ca !== order.ca) continue;
+      if (certificateSpec(certificate).ca !== order.ca) continue;
       // A peer that lies may say that a certificate is revoked, and not since when.
       const since = registerMember(certificate, 'revocation', 'atMs');
-      const atMs = typeof since === 'number' ? since : certificateMade(certificate).notBeforeMs;
+      const atMs = typeof since === 'number' ? since : certificateSpec(certificate).notBeforeMs;
       const given = Number(revocationReason(certificate));
       // A reason that no list can carry must not keep all the others from being published.
       const reason = KNOWN_REASONS.has(given) ? given : REVOCATION_REASONS.unspecified;

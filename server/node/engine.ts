@@ -4,13 +4,13 @@
 
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { GossipOptions } from '../../core/cluster/cluster.ts';
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { Command, WebRequest } from '../../core/contract/input.ts';
 import { LOG_CA } from '../../core/contract/log.ts';
 import { defaultCa, type Policy } from '../../core/contract/policy.ts';
 import type { Primitives } from '../../core/contract/primitives.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
+import type { GossipOptions } from '../../core/gossip/gossip.ts';
 import { fromBase64Url, toHex } from '../../core/lib/bytes.ts';
 import { Node, type NodeOptions } from '../../core/node.ts';
 import type { ChannelStats } from '../../io/channel/channel.ts';
@@ -28,10 +28,10 @@ import { accountOf } from '../../io/operator-error.ts';
 import { LogReader } from '../../io/store/log-reader.ts';
 import { type Store, StoreError, type StoreStats } from '../../io/store/store.ts';
 import type { Validator } from '../../io/validate/validator.ts';
-import { withVotes } from '../issuance-log/beside-key.ts';
 import type { LogCa } from '../issuance-log/log-ca.ts';
+import { withVotes } from '../issuance-log/vote-file.ts';
 import type { PeerView } from '../peer/endpoints.ts';
-import { Notices, say } from '../peer/notices.ts';
+import { Notices, say } from '../peer/peer-log.ts';
 import { type CaFiles, readCaFiles } from './authorities.ts';
 import { buildList } from './crl-source.ts';
 import { loadIdentity } from './identity.ts';

@@ -3,14 +3,14 @@
 // a write.
 
 import { randomBytes } from 'node:crypto';
+import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
+import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
-import { changedFacts, replicaFrom } from '../../core/replica/facts.ts';
-import { emptyReplica, type ReplicaState } from '../../core/replica/replica.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { Store } from '../../io/store/store.ts';
 
 export interface NodeIdentity {
-  /** 20 octets, base64url. */
+  /** 20 bytes, base64url. */
   readonly node: string;
   readonly replica: ReplicaState;
 }
@@ -40,7 +40,7 @@ export async function loadIdentity(
   }
   const node = known ?? toBase64Url(randomBytes(20));
   const fresh = emptyReplica(`${node}.${boot}`, boot);
-  const facts = new Map([...changedFacts(undefined, fresh), ['node', node] as const]);
+  const facts = new Map([...changedMetadata(undefined, fresh), ['node', node] as const]);
   await store.commit({ records: [], forget: [], meta: facts });
   return { node, replica: fresh };
 }

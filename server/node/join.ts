@@ -3,8 +3,8 @@
 // them, and stay the node's for good.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { GossipOptions } from '../../core/cluster/cluster.ts';
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
+import type { GossipOptions } from '../../core/gossip/gossip.ts';
 import type { Channel, ChannelOptions } from '../../io/channel/channel.ts';
 import { openChannel } from '../../io/channel/open-channel.ts';
 import type { GossipConfig } from '../../io/config/index.ts';
@@ -23,7 +23,7 @@ import { OperatorError } from '../../io/operator-error.ts';
 import type { Store } from '../../io/store/store.ts';
 import type { CertificateAuthority } from '../ca/ca.ts';
 import { Calls, CopyRuns } from '../peer/calls.ts';
-import { Notices } from '../peer/notices.ts';
+import { Notices } from '../peer/peer-log.ts';
 import { channelLimits, gossipOptions } from './cluster-options.ts';
 import { Rotation } from './rotation.ts';
 

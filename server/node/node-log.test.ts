@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readAuthority, verifyCertificate } from '../../bench/interop/mtc-certificate.ts';
-import { hasLostVotes } from '../../core/issuance-log/beside-key.ts';
+import { hasLostVotes } from '../../core/issuance-log/vote-file.ts';
 import { equalBytes, toBase64Url } from '../../core/lib/bytes.ts';
 import { type Config, readConfig } from '../../io/config/index.ts';
 import { fromPem } from '../../io/files/pem.ts';
@@ -79,7 +79,7 @@ test('a founder that dies between its first vote and the file beside the key goe
   foundLog(config(), 'n0', QUIET);
   const log = openNodeLog(config(), new Map(), () => undefined, QUIET)!;
   log.close();
-  assert.not(hasLostVotes({ voter: 'n0', count: 1 }, log.key.besideKey()));
+  assert.not(hasLostVotes({ voter: 'n0', count: 1 }, log.key.voteFile()));
   assert.ok(hasLostVotes({ voter: 'n0', count: 1 }, undefined));
 });
 
@@ -94,12 +94,12 @@ test('a log whose name was changed by mistake is refused, and is there once it i
   };
   const log = open(config());
   log.close();
-  await log.key.keepBesideKey('n0 7\n');
+  await log.key.writeVoteFile('n0 7\n');
   const { mtc, ...rest } = config();
   const other = { ...rest, mtc: { ...mtc, trustAnchorId: '32473.99' } };
   assert.throws(() => open(other), /trust_anchor_id or .* has changed.*restore the previous value/);
   open(config()).close();
-  assert.not(hasLostVotes({ voter: 'n0', count: 7 }, log.key.besideKey()));
+  assert.not(hasLostVotes({ voter: 'n0', count: 7 }, log.key.voteFile()));
 });
 
 test('certificates that clients get are in the log, signed by the CA or proven by the log', async ({

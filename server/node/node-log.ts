@@ -12,12 +12,12 @@ import type { Log } from '../../io/log.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { LogReader } from '../../io/store/log-reader.ts';
 import type { OpenedCa } from '../ca/ca.ts';
-import { BesideKey, votesFile } from '../issuance-log/beside-key.ts';
 import { inFolder } from '../issuance-log/folder.ts';
 import { openIssuanceLog } from '../issuance-log/issuance-log.ts';
 import { makeLogKey, readLogKey } from '../issuance-log/key-file.ts';
 import { type LogCa, openLogCa } from '../issuance-log/log-ca.ts';
 import { LOG_PATH, type LogView } from '../issuance-log/pages.ts';
+import { VoteFile, votesFile } from '../issuance-log/vote-file.ts';
 import { fingerprint, plainConfig } from './authorities.ts';
 import { heirAddresses } from './ca-addresses.ts';
 import { type CosignerStatus, Cosigners } from './cosigners.ts';
@@ -73,7 +73,7 @@ export function openNodeLog(
   if (key === undefined) return undefined;
   const { logId: id, anchorPem, policy, sign } = openIssuanceLog(logSettings(config), key);
   const folder = dirname(file);
-  const votes = new BesideKey(folder, policy.id);
+  const votes = new VoteFile(folder, policy.id);
   log.info('mtc', 'opened', { id, anchor_sha256: fingerprint(anchorPem), founder: policy.founder });
   const read = (): LogReader | undefined => reader(policy.id);
   const cosigners = new Cosigners(config, id, read, log);
@@ -87,8 +87,8 @@ export function openNodeLog(
     },
     key: {
       sign,
-      besideKey: () => votes.read(),
-      keepBesideKey: (text) => votes.write(text),
+      voteFile: () => votes.read(),
+      writeVoteFile: (text) => votes.write(text),
     },
     issue: ca.issue,
     view: () => ({ anchorPem, reader: read(), linesFor: (size) => cosigners.linesFor(size) }),
@@ -98,7 +98,7 @@ export function openNodeLog(
 }
 
 /** The votes on one log, taken for those on another, would end both. */
-function requireSameLog(votes: BesideKey, file: string): void {
+function requireSameLog(votes: VoteFile, file: string): void {
   if (votes.claim()) return;
   throw new OperatorError(
     `[mtc] trust_anchor_id or ${file} has changed, but they permanently identify the log; ` +

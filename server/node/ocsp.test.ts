@@ -286,15 +286,15 @@ test('on a machine so busy that a signature takes a second, several a second are
   }
 });
 
-test('whatever octets come, an answer or a reason follows', async () => {
+test('whatever bytes come, an answer or a reason follows', async () => {
   const all = responses([ca], new Map([[leaf.serial, good]]));
   const request = requestFor(ca, [leaf.file], '-nonce');
   const change = fc.tuple(fc.nat(request.length - 1), fc.nat(255));
   await fc.assert(
     fc.asyncProperty(fc.array(change, { minLength: 1, maxLength: 3 }), async (changes) => {
-      const octets = Uint8Array.from(request);
-      for (const [at, octet] of changes) octets[at] = octet;
-      const answer = await all.answer(octets);
+      const bytes = Uint8Array.from(request);
+      for (const [at, byte] of changes) bytes[at] = byte;
+      const answer = await all.answer(bytes);
       const reasons = ['malformedRequest', 'unauthorized', 'tryLater'];
       assert.ok(typeof answer === 'object' || reasons.includes(answer));
     }),

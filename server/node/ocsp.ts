@@ -1,7 +1,7 @@
 // OCSP answers (RFC 6960). What the status is, the core is asked each time, so a revocation shows in the
 // next answer; the signature over it is kept for as long as it says the same. Times are those of
-// a grid, not of the request: so all nodes give one answer, octet for octet.
-// Invariant: what strangers can cause is bounded: time for signatures, lookups under way, octets kept.
+// a grid, not of the request: so all nodes give one answer, byte for byte.
+// Invariant: what strangers can cause is bounded: time for signatures, lookups under way, bytes kept.
 
 import { hash } from 'node:crypto';
 import { CA_PATHS } from '../../core/contract/ca-paths.ts';
@@ -9,7 +9,7 @@ import type { WebResponse } from '../../core/contract/effect.ts';
 import { toHex } from '../../core/lib/bytes.ts';
 import { CLOCK_GRACE_MS, parseTime } from '../../core/lib/time.ts';
 import type { CertificateAuthority, OpenedCa } from '../ca/ca.ts';
-import { MOST_ANSWER_MS, type Responder, responderAt } from '../ca/responder.ts';
+import { MAX_ANSWER_MS, type Responder, responderAt } from '../ca/responder.ts';
 import { type RootAuthority, rootAbove } from '../ca/root-responder.ts';
 import type { Certificate } from '../x509/certificate.ts';
 import {
@@ -50,11 +50,11 @@ export interface OcspOptions {
  */
 const SIGNING_MS = { kept: 125, once: 125 } as const;
 /** On a busy machine a signature waits longer than it works: no more than this of its time counts. */
-const MOST_SIGNING_MS = 12;
+const MAX_SIGNING_MS = 12;
 const LOOKUPS_UNDER_WAY = 256;
 /** In one request. Programs that check a chain ask for one at a time; `openssl ocsp` takes several. */
-const MOST_CERTIFICATES = 16;
-const KEPT_OCTETS = 16_777_216;
+const MAX_CERTIFICATES = 16;
+const KEPT_BYTES = 16_777_216;
 /** An answer that knows nothing: the certificate may be issued in a moment. */
 const UNKNOWN_MS = 60_000;
 
@@ -65,7 +65,7 @@ export class OcspResponses {
   readonly #options: OcspOptions;
   /** Oldest first. */
   readonly #kept = new Map<string, OcspAnswer>();
-  #octets = 0;
+  #bytes = 0;
   #lookups = 0;
   #second = 0;
   #signingMs = { kept: 0, once: 0 };
@@ -82,7 +82,7 @@ export class OcspResponses {
     if (!reading.ok) return 'malformedRequest';
     const { certIds, nonce, isUnderstood } = reading.value;
     // RFC 5019 §2.2.3 has this word for all that is well formed and cannot be answered here.
-    if (!isUnderstood || certIds.length > MOST_CERTIFICATES) return 'unauthorized';
+    if (!isUnderstood || certIds.length > MAX_CERTIFICATES) return 'unauthorized';
     const ca = this.#caOf(certIds[0]!);
     // One signature cannot speak for two CAs.
     if (ca === undefined || certIds.some((id) => this.#caOf(id) !== ca)) return 'unauthorized';
@@ -109,7 +109,7 @@ export class OcspResponses {
     nonce: Uint8Array | undefined,
   ): OcspAnswer | OcspFailure {
     const nowMs = this.#options.nowMs();
-    const validityMs = Math.min(this.#options.validityMs(ca.id), MOST_ANSWER_MS);
+    const validityMs = Math.min(this.#options.validityMs(ca.id), MAX_ANSWER_MS);
     const stepMs = validityMs / 2;
     const step = { startMs: Math.floor(nowMs / stepMs) * stepMs, validityMs };
     // Whoever signs has a certificate that begins no earlier, and answers with the time of its signature.
@@ -140,7 +140,7 @@ export class OcspResponses {
       this.#keep(key!, answer);
       return answer;
     } finally {
-      this.#signingMs[share] += Math.min(performance.now() - startedMs, MOST_SIGNING_MS);
+      this.#signingMs[share] += Math.min(performance.now() - startedMs, MAX_SIGNING_MS);
     }
   }
 
@@ -197,11 +197,11 @@ export class OcspResponses {
 
   #keep(key: string, answer: OcspAnswer): void {
     this.#kept.set(key, answer);
-    this.#octets += answer.der.length;
+    this.#bytes += answer.der.length;
     for (const [oldest, { der }] of this.#kept) {
-      if (this.#octets <= KEPT_OCTETS) return;
+      if (this.#bytes <= KEPT_BYTES) return;
       this.#kept.delete(oldest);
-      this.#octets -= der.length;
+      this.#bytes -= der.length;
     }
   }
 }
@@ -223,7 +223,7 @@ function stated(
   return { status, thisUpdateMs, nextUpdateMs: startMs + validityMs };
 }
 
-/** Everything that the signed octets follow from. */
+/** Everything that the signed bytes follow from. */
 function keyOf(ca: Speaker, response: SingleResponse): string {
   const { certId, status, thisUpdateMs, nextUpdateMs } = response;
   const shown = typeof status === 'string' ? status : `${status.atMs} ${status.reason}`;

@@ -3,7 +3,6 @@
 
 import { randomBytes } from 'node:crypto';
 import { gate, type OwnApplication } from '../../core/acme/gate.ts';
-import { recallOf } from '../../core/acme/recall.ts';
 import {
   type Identifier,
   readDnsName,
@@ -13,6 +12,7 @@ import {
 import type { OwnCertificateCommand } from '../../core/contract/input.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
+import { recallOf } from '../../core/revocation/recall.ts';
 import { toPem } from '../../io/files/pem.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { CertificateAuthority } from '../ca/ca.ts';

@@ -4,14 +4,14 @@
 // a rotation that ends half-way is finished by the next start, for the database has the key.
 // Never here: when a node may have a new key (core/cluster/rotation.ts).
 
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';
-import { refusal } from '../../core/step/command-answer.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
+import { refusal } from '../../core/runtime/result.ts';
 import type { Channel } from '../../io/channel/channel.ts';
 import type { Driver } from '../../io/driver/driver.ts';
 import { type NodeKeys, nodeKeyFacts, rotateKemKey } from '../../io/identity/node-keys.ts';
 import type { Store } from '../../io/store/store.ts';
-import type { Notices } from '../peer/notices.ts';
+import type { Notices } from '../peer/peer-log.ts';
 
 export interface RotationOptions {
   /** As they are in the database. */
@@ -25,7 +25,7 @@ export interface RotationOptions {
 }
 
 /** Times that a process may find its database outdated: a backup is restored once, a copy goes on. */
-const MOST_RENEWALS = 2;
+const MAX_RENEWALS = 2;
 const RENEWED = "the database predates this node's latest KEM key; generated a new key";
 const NOT_RENEWED =
   "the database predates this node's latest KEM key, and a new key could not be generated";
@@ -75,7 +75,7 @@ export class Rotation {
   ): Promise<void> {
     const { notices } = this.#options;
     if (this.#isUnderWay) return;
-    if (this.#renewals >= MOST_RENEWALS) {
+    if (this.#renewals >= MAX_RENEWALS) {
       notices.say('error', COPY_RUNS, undefined);
       return;
     }

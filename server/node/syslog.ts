@@ -21,10 +21,10 @@ import type { Outlet, PlacedLine } from './audit-feed.ts';
 
 /** RFC 5424 §6.2.1: facility 13, "log audit", and severity 5, "notice". */
 const PRIORITY = 13 * 8 + 5;
-const MOST_WAITING = 10_000;
+const MAX_WAITING = 10_000;
 /** What was written so lately may not have arrived. */
 const AGAIN_MS = 60_000;
-const MOST_AGAIN = 10_000;
+const MAX_AGAIN = 10_000;
 /** Pauses before the next try; the last one repeats. */
 const RETRY_MS = [1_000, 5_000, 30_000] as const;
 /** A connection that has lasted so long is one: nobody refuses what was sent over UDP at once. */
@@ -60,7 +60,7 @@ export class Syslog implements Outlet {
   }
 
   get room(): number {
-    return Math.max(0, MOST_WAITING - this.#waiting.length);
+    return Math.max(0, MAX_WAITING - this.#waiting.length);
   }
 
   async take(lines: readonly PlacedLine[]): Promise<boolean> {
@@ -154,7 +154,7 @@ export class Syslog implements Outlet {
   #remember(line: PlacedLine): void {
     const monoMs = this.#nowMs();
     this.#sent.push({ line, monoMs });
-    if (this.#sent.length > MOST_AGAIN) this.#sent.shift();
+    if (this.#sent.length > MAX_AGAIN) this.#sent.shift();
     if (!this.#isBroken || monoMs - this.#openedMonoMs < PROVEN_MS) return;
     this.#isBroken = false;
     this.#tries = 0;

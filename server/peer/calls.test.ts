@@ -10,12 +10,7 @@ import type { Relayed } from '../../core/contract/effect.ts';
 import type { Unanswered } from '../../core/contract/input.ts';
 import { LIMITS } from '../../core/contract/limits.ts';
 import type { Json } from '../../core/lib/json.ts';
-import {
-  BOOT_HEADER,
-  type Channel,
-  FAST_OCTETS,
-  NODE_ID_HEADER,
-} from '../../io/channel/channel.ts';
+import { BOOT_HEADER, type Channel, FAST_BYTES, NODE_ID_HEADER } from '../../io/channel/channel.ts';
 import { outcomeContent } from '../../io/channel/fast-call.ts';
 import { openChannel } from '../../io/channel/open-channel.ts';
 import { ChannelRefusal, REFUSALS } from '../../io/channel/refusal.ts';
@@ -25,8 +20,8 @@ import { createMetrics } from '../../io/metrics.ts';
 import { type FindTimeout, withHeldTimeouts } from '../../io/testing/timeouts.ts';
 import { until } from '../testing/member.ts';
 import { Calls } from './calls.ts';
-import { Notices } from './notices.ts';
 import { GOSSIP_PATHS } from './paths.ts';
+import { Notices } from './peer-log.ts';
 
 /** How a fast call is answered; undefined: its connection is cut. */
 type Reply =
@@ -87,7 +82,7 @@ let theirs: Channel;
 test.before(() => {
   const clusterSecret = new Uint8Array(randomBytes(32));
   const tolerance = { skewToleranceMs: 30_000, maxAgeMs: 30_000 };
-  const limits = { ...tolerance, sealedOctets: 16_000_000, inflatedOctets: 64_000_000 };
+  const limits = { ...tolerance, sealedBytes: 16_000_000, inflatedBytes: 64_000_000 };
   const keys = ['a', 'b'].map((name) => makeNodeKeys(`http://${name}.test`, Date.now()));
   [own, theirs] = keys.map((each) => {
     return openChannel({ keys: each, clusterSecret, nowMs: Date.now, limits });
@@ -124,7 +119,7 @@ async function meetAndRun(
   calls.members({ kind: 'members', members: [theirs.descriptor], removed: [], farewells: [] });
   const to = { peer: theirs.node, url, ask: 1 } as const;
   const ask = (isBrief: boolean): Promise<Json> => {
-    return calls.ask({ kind: 'ask', ...to, push: null, isBrief });
+    return calls.ask({ kind: 'send-sync', ...to, push: null, isBrief });
   };
   const redeem = (): Promise<Json> => {
     return calls.redeem({ kind: 'redeem', request: 1, ...to, nonce: 'n' });
@@ -229,7 +224,7 @@ test('an ask whose answer is too large for the fast channel is sealed, and redem
     const redemptions: (() => void)[] = [];
     peer.onFast = async (from, body) => {
       if (redemptions.length > 0) {
-        return peer.answer(from, body, randomBytes(FAST_OCTETS).toString('hex'));
+        return peer.answer(from, body, randomBytes(FAST_BYTES).toString('hex'));
       }
       await new Promise<void>((resolve) => redemptions.push(resolve));
       return peer.answer(from, body);

@@ -2,10 +2,10 @@
 // Invariant: every call ends within its time, and an answer is used only if the channel vouches
 // for it. Never here: whom to call and when, which the core decides.
 
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import type { EffectOf, Relayed } from '../../core/contract/effect.ts';
 import type { Unanswered } from '../../core/contract/input.ts';
 import { LIMITS } from '../../core/contract/limits.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { Json } from '../../core/lib/json.ts';
 import {
   BOOT_HEADER,
@@ -26,12 +26,12 @@ import {
 } from '../../io/channel/refusal.ts';
 import type { PeerPort } from '../../io/driver/peer-port.ts';
 import type { Metrics } from '../../io/metrics.ts';
-import { Absences } from './absences.ts';
 import { ClockSkew } from './clock-skew.ts';
+import { OTHER_CA, OTHER_NODE, OWN_URL, Unmet } from './contact-errors.ts';
 import { NoAnswer, PeerClient, type PeerResponse } from './https-client.ts';
-import type { Notices } from './notices.ts';
+import { Absences } from './outages.ts';
 import { GOSSIP_PATHS, type GossipPathName } from './paths.ts';
-import { OTHER_CA, OTHER_NODE, OWN_URL, Unmet } from './unmet.ts';
+import type { Notices } from './peer-log.ts';
 
 /** Answers with which a peer says that its start is another than the one we know. */
 const BOOT_STATUSES: readonly number[] = [REFUSALS.boot.status, REFUSALS['no-fast-key'].status];
@@ -95,7 +95,13 @@ export class Calls implements PeerPort {
     return this.#unmet.reasons;
   }
 
-  readonly ask = async ({ peer, url, ask, push, isBrief }: EffectOf<'ask'>): Promise<Json> => {
+  readonly ask = async ({
+    peer,
+    url,
+    ask,
+    push,
+    isBrief,
+  }: EffectOf<'send-sync'>): Promise<Json> => {
     this.#asks.set(peer, ask);
     const { fromMs, untilMs } = this.#fastTimes.get(peer) ?? { fromMs: 0, untilMs: 0 };
     let nextFromMs = fromMs;
@@ -340,10 +346,10 @@ export class Calls implements PeerPort {
     timeoutMs: number = GOSSIP_PATHS[name].timeoutMs,
   ): Promise<PeerResponse> {
     const client = name === 'fast' ? this.#fastClient : this.#client;
-    const { path, type, maxOctets } = GOSSIP_PATHS[name];
+    const { path, type, maxBytes } = GOSSIP_PATHS[name];
     const { node, boot } = this.#channel;
     const headers = { 'Content-Type': type, [NODE_ID_HEADER]: node, [BOOT_HEADER]: boot };
-    return client.post({ url, path, headers, body, timeoutMs, maxOctets });
+    return client.post({ url, path, headers, body, timeoutMs, maxBytes });
   }
 }
 

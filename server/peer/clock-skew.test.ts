@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import { createLog } from '../../io/log.ts';
 import { createMetrics } from '../../io/metrics.ts';
 import { ClockSkew } from './clock-skew.ts';
-import { Notices } from './notices.ts';
+import { Notices } from './peer-log.ts';
 
 const NOW_MS = Date.UTC(2026, 0, 1, 12, 0, 0, 400);
 

@@ -4,14 +4,14 @@
 // Invariant: one peer alone decides nothing. Never here: which messages are too old (io/channel).
 
 import type { Metrics } from '../../io/metrics.ts';
-import type { Notices } from './notices.ts';
+import type { Notices } from './peer-log.ts';
 
 /** From here on an operator is warned. */
 const WARN_SECS = 10;
 /** Certificates begin an hour early, so below this nobody notices. */
 const WRONG_SECS = 600;
 /** With fewer others nobody can tell who is wrong. */
-const LEAST_WITNESSES = 2;
+const MIN_WITNESSES = 2;
 
 export class ClockSkew {
   readonly #metrics: Metrics;
@@ -56,7 +56,7 @@ export class ClockSkew {
       most = Math.max(most, secs);
     }
     const isAlone = least > WRONG_SECS || most < -WRONG_SECS;
-    if (this.#offsetsMs.size < LEAST_WITNESSES || !isAlone || most - least > WRONG_SECS)
+    if (this.#offsetsMs.size < MIN_WITNESSES || !isAlone || most - least > WRONG_SECS)
       return undefined;
     const minutes = Math.round(Math.abs(least) / 60);
     const where = least > 0 ? 'behind' : 'ahead of';

@@ -19,8 +19,8 @@ import { until } from '../testing/member.ts';
 import { Endpoints, type PeerSide } from './endpoints.ts';
 import { PeerClient } from './https-client.ts';
 import { Intake } from './intake.ts';
-import { Notices } from './notices.ts';
 import { GOSSIP_PATHS } from './paths.ts';
+import { Notices } from './peer-log.ts';
 
 const ANSWER: WebResponse = { status: 201, headers: [], body: 'made', route: 'new-order' };
 
@@ -40,7 +40,7 @@ async function withNode(
 ): Promise<void> {
   const clusterSecret = new Uint8Array(randomBytes(32));
   const tolerance = { skewToleranceMs: 30_000, maxAgeMs: 30_000 };
-  const limits = { ...tolerance, sealedOctets: 16_000_000, inflatedOctets: 64_000_000 };
+  const limits = { ...tolerance, sealedBytes: 16_000_000, inflatedBytes: 64_000_000 };
   const [caller, called] = ['a', 'b'].map((name) => {
     const keys = makeNodeKeys(`http://${name}.test`, Date.now());
     return openChannel({ keys, clusterSecret, nowMs: Date.now, limits });
@@ -80,9 +80,9 @@ async function withNode(
   const relay = async (timeoutMs = 60_000): Promise<Relayed | Unanswered> => {
     const call = { kind: 'relay', target: '/acme/new-order', isSpent: true, body: '{}' } as const;
     const sent = await caller.sealFast(called.node, call);
-    const { path, type, maxOctets } = GOSSIP_PATHS.fast;
+    const { path, type, maxBytes } = GOSSIP_PATHS.fast;
     const headers = { 'Content-Type': type, [NODE_ID_HEADER]: caller.node };
-    const answer = await client.post({ url, path, headers, body: sent.body, timeoutMs, maxOctets });
+    const answer = await client.post({ url, path, headers, body: sent.body, timeoutMs, maxBytes });
     assert.is(answer.status, 200, answer.body.toString());
     return readOutcome(await caller.openFastAnswer(sent, called.node, answer.body));
   };

@@ -15,8 +15,8 @@ import {
   NODE_ID_HEADER,
 } from '../../io/channel/channel.ts';
 import type { Content } from '../../io/channel/content.ts';
-import { answerEnquiry, requireEnquiry } from '../../io/channel/enquiry.ts';
 import { outcomeContent } from '../../io/channel/fast-call.ts';
+import { answerEnquiry, requireEnquiry } from '../../io/channel/join-config.ts';
 import { ChannelRefusal, REFUSALS } from '../../io/channel/refusal.ts';
 import type { SharedSettings } from '../../io/config/shared.ts';
 import type { Driver } from '../../io/driver/driver.ts';
@@ -24,8 +24,8 @@ import { ExchangeFault } from '../../io/driver/exchanges.ts';
 import type { Metrics } from '../../io/metrics.ts';
 import type { Calls } from './calls.ts';
 import type { Intake } from './intake.ts';
-import type { Notices } from './notices.ts';
 import { GOSSIP_PATHS, type GossipPathName } from './paths.ts';
+import type { Notices } from './peer-log.ts';
 
 const TEXT = 'text/plain; charset=utf-8';
 
@@ -168,16 +168,16 @@ export class Endpoints {
     const side = this.#side();
     if (typeof side === 'string') return response(name, unable(side), []);
     const who = names(side.channel);
-    const { type, maxOctets } = GOSSIP_PATHS[name];
+    const { type, maxBytes } = GOSSIP_PATHS[name];
     const given = (message.headers['content-type'] ?? '').split(';', 1)[0]!.trim().toLowerCase();
     if (given !== type) return response(name, this.#mistyped(message, given, type), who);
     const caller = callerOf(message);
-    const told = await this.#intake.take(message, maxOctets, (body) =>
+    const told = await this.#intake.take(message, maxBytes, (body) =>
       this.#work(name, side, caller, body),
     );
     if (told === 'gone') return undefined;
     if (told === 'too large') {
-      const refusal = new ChannelRefusal('size', `more than ${maxOctets} bytes`);
+      const refusal = new ChannelRefusal('size', `more than ${maxBytes} bytes`);
       return response(name, this.#refused(caller, refusal), who);
     }
     return response(name, told === 'busy' ? BUSY : told, who);

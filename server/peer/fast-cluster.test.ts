@@ -71,10 +71,10 @@ test('a removed member has its fast calls refused', async () => {
     const [a, b] = await pair(start);
     const client = new PeerClient();
     const status = async (): Promise<number> => {
-      const { path, type, timeoutMs, maxOctets } = GOSSIP_PATHS.fast;
+      const { path, type, timeoutMs, maxBytes } = GOSSIP_PATHS.fast;
       const headers = { 'Content-Type': type, [NODE_ID_HEADER]: b.node };
       const body = Buffer.from('no call');
-      return (await client.post({ url: a.url, path, headers, body, timeoutMs, maxOctets })).status;
+      return (await client.post({ url: a.url, path, headers, body, timeoutMs, maxBytes })).status;
     };
     assert.is(await status(), REFUSALS.decryption.status);
     const view = a.engine.gossip();

@@ -73,7 +73,7 @@ function lastSync(): Tap['passed'][number] {
 }
 
 test('a body that is said to be too large is refused before it comes', async () => {
-  const length = String(GOSSIP_PATHS.sync.maxOctets + 1);
+  const length = String(GOSSIP_PATHS.sync.maxBytes + 1);
   const headers = { ...sealed(caller.node), 'Content-Length': length };
   const reply = await new Promise<Reply>((resolve, reject) => {
     const path = GOSSIP_PATHS.sync.path;
@@ -96,7 +96,7 @@ test('a body that turns out too large is refused while it comes', async () => {
       resolve(message.statusCode ?? 0);
     });
     asked.on('error', reject);
-    asked.write(Buffer.alloc(GOSSIP_PATHS.identity.maxOctets));
+    asked.write(Buffer.alloc(GOSSIP_PATHS.identity.maxBytes));
     asked.write('x');
   });
   assert.is(status, 413);
@@ -130,7 +130,7 @@ test('garbage in the name of a member is refused', async () => {
   for (const length of [0, 1, 100, 100_000]) {
     const body = new Uint8Array(length).fill(0x30);
     const { status } = await ask('POST', GOSSIP_PATHS.sync.path, sealed(caller.node), body);
-    assert.is(status, 401, `${length} octets`);
+    assert.is(status, 401, `${length} bytes`);
   }
 });
 
@@ -140,7 +140,7 @@ test('a message that was changed is refused wherever it was changed', async () =
     const changed = Buffer.from(body);
     changed[at]! ^= 0xff;
     const { status } = await ask('POST', GOSSIP_PATHS.sync.path, sealed(caller.node), changed);
-    assert.ok(status >= 400 && status < 500, `octet ${at}: ${status}`);
+    assert.ok(status >= 400 && status < 500, `byte ${at}: ${status}`);
   }
 });
 

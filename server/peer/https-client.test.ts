@@ -7,7 +7,7 @@ import { PeerClient, type PeerRequest } from './https-client.ts';
 function ask(port: number, changes: Partial<PeerRequest> = {}): PeerRequest {
   const body = new Uint8Array([1, 2, 3]);
   const url = `http://127.0.0.1:${port}`;
-  return { url, path: '/x', headers: {}, body, timeoutMs: 60_000, maxOctets: 100, ...changes };
+  return { url, path: '/x', headers: {}, body, timeoutMs: 60_000, maxBytes: 100, ...changes };
 }
 
 /** The message of the error a promise is rejected with. */
@@ -56,7 +56,7 @@ test('an answer that trickles for ever ends in time too', async () => {
       reply.on('close', () => clearInterval(timer));
     },
     async (port, client) => {
-      const endless = ask(port, { timeoutMs: 80, maxOctets: 1e9 });
+      const endless = ask(port, { timeoutMs: 80, maxBytes: 1e9 });
       assert.is(await failure(client.post(endless)), 'timed out after 1 s');
     },
   );

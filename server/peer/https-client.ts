@@ -13,10 +13,10 @@ export interface PeerRequest {
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
-  /** From the call to the last octet of the answer. */
+  /** From the call to the last byte of the answer. */
   readonly timeoutMs: number;
-  /** Largest answer, octets. */
-  readonly maxOctets: number;
+  /** Largest answer, bytes. */
+  readonly maxBytes: number;
 }
 
 export interface PeerResponse {
@@ -126,7 +126,7 @@ class Post implements Dispatcher.DispatchHandler {
   #status = 0;
   #headers: IncomingHttpHeaders = {};
   readonly #chunks: Buffer[] = [];
-  #octets = 0;
+  #bytes = 0;
 
   constructor(
     agent: Agent,
@@ -162,10 +162,10 @@ class Post implements Dispatcher.DispatchHandler {
   }
 
   onResponseData(_: unknown, chunk: Buffer): void {
-    const { maxOctets } = this.#request;
-    this.#octets += chunk.length;
-    if (this.#octets <= maxOctets) this.#chunks.push(chunk);
-    else this.#giveUp(`the response is larger than ${maxOctets} bytes`);
+    const { maxBytes } = this.#request;
+    this.#bytes += chunk.length;
+    if (this.#bytes <= maxBytes) this.#chunks.push(chunk);
+    else this.#giveUp(`the response is larger than ${maxBytes} bytes`);
   }
 
   onResponseEnd(): void {

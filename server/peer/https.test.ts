@@ -22,7 +22,7 @@ async function called(port: number, root: string | undefined): Promise<string> {
     const { PeerClient } = await import(${JSON.stringify(CLIENT)});
     const client = new PeerClient();
     const url = 'https://localhost:${port}';
-    const request = { url, path: '/x', headers: {}, timeoutMs: 60_000, maxOctets: 100 };
+    const request = { url, path: '/x', headers: {}, timeoutMs: 60_000, maxBytes: 100 };
     await client.post({ ...request, body: new Uint8Array(30_000) }).then(
       (answer) => process.stdout.write(\`\${answer.status} \${answer.body}\n\`),
       (error) => process.stdout.write(error.message),

@@ -11,7 +11,7 @@ function message(remoteAddress: string, headers: object = {}): EventEmitter & In
   return Object.assign(emitter, parts) as unknown as EventEmitter & IncomingMessage;
 }
 
-const LIMITS = { octets: 100, octetsOfOne: 60, requestsOfOne: 3 };
+const LIMITS = { bytes: 100, bytesOfOne: 60, requestsOfOne: 3 };
 const same = async (body: Uint8Array): Promise<Uint8Array> => body;
 
 test('one caller cannot take all the room there is', async () => {

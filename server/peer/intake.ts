@@ -1,4 +1,4 @@
-// Bodies of the gossip paths: octets, with caps of their own. Invariant: nothing beyond a cap is
+// Bodies of the gossip paths: bytes, with caps of their own. Invariant: nothing beyond a cap is
 // kept, and what all callers together, or one of them, have under way is bounded too.
 
 import type { IncomingMessage } from 'node:http';
@@ -6,22 +6,22 @@ import type { IncomingMessage } from 'node:http';
 export type BodyFault = 'too large' | 'busy' | 'gone';
 
 export interface IntakeLimits {
-  /** Octets of bodies that are arriving or at work, of all callers and of one address. */
-  readonly octets: number;
-  readonly octetsOfOne: number;
+  /** Bytes of bodies that are arriving or at work, of all callers and of one address. */
+  readonly bytes: number;
+  readonly bytesOfOne: number;
   /** Requests under way from one address: each costs something even when its body is empty. */
   readonly requestsOfOne: number;
 }
 
 const MIB = 1024 * 1024;
 const LIMITS: IntakeLimits = {
-  octets: 96 * MIB,
-  octetsOfOne: 48 * MIB,
+  bytes: 96 * MIB,
+  bytesOfOne: 48 * MIB,
   requestsOfOne: 2_048,
 };
 
 interface Load {
-  octets: number;
+  bytes: number;
   requests: number;
 }
 
@@ -29,7 +29,7 @@ interface Load {
 export class Intake {
   readonly #limits: IntakeLimits;
   readonly #loads = new Map<string, Load>();
-  #octets = 0;
+  #bytes = 0;
 
   constructor(limits: IntakeLimits = LIMITS) {
     this.#limits = limits;
@@ -41,7 +41,7 @@ export class Intake {
    */
   async take<T>(
     message: IncomingMessage,
-    maxOctets: number,
+    maxBytes: number,
     work: (body: Uint8Array) => Promise<T>,
   ): Promise<T | BodyFault> {
     const address = message.socket.remoteAddress ?? '';
@@ -49,12 +49,12 @@ export class Intake {
     if (load.requests >= this.#limits.requestsOfOne) return 'busy';
     load.requests++;
     let taken = 0;
-    const reserve = (octets: number): boolean => {
-      taken += octets;
-      return this.#reserve(load, octets);
+    const reserve = (bytes: number): boolean => {
+      taken += bytes;
+      return this.#reserve(load, bytes);
     };
     try {
-      const body = await collect(message, maxOctets, reserve);
+      const body = await collect(message, maxBytes, reserve);
       return typeof body === 'string' ? body : await work(body);
     } finally {
       reserve(-taken);
@@ -63,17 +63,17 @@ export class Intake {
     }
   }
 
-  #reserve(load: Load, octets: number): boolean {
-    load.octets += octets;
-    this.#octets += octets;
-    const { octets: most, octetsOfOne } = this.#limits;
-    return load.octets <= octetsOfOne && this.#octets <= most;
+  #reserve(load: Load, bytes: number): boolean {
+    load.bytes += bytes;
+    this.#bytes += bytes;
+    const { bytes: most, bytesOfOne } = this.#limits;
+    return load.bytes <= bytesOfOne && this.#bytes <= most;
   }
 
   #loadOf(address: string): Load {
     const known = this.#loads.get(address);
     if (known !== undefined) return known;
-    const load = { octets: 0, requests: 0 };
+    const load = { bytes: 0, requests: 0 };
     this.#loads.set(address, load);
     return load;
   }
@@ -81,10 +81,10 @@ export class Intake {
 
 function collect(
   message: IncomingMessage,
-  maxOctets: number,
-  reserve: (octets: number) => boolean,
+  maxBytes: number,
+  reserve: (bytes: number) => boolean,
 ): Promise<Uint8Array | BodyFault> {
-  if (Number(message.headers['content-length'] ?? 0) > maxOctets) {
+  if (Number(message.headers['content-length'] ?? 0) > maxBytes) {
     return Promise.resolve('too large');
   }
   return new Promise((resolve) => {
@@ -97,7 +97,7 @@ function collect(
     };
     const take = (chunk: Buffer): void => {
       length += chunk.length;
-      if (length > maxOctets) end('too large');
+      if (length > maxBytes) end('too large');
       else if (!reserve(chunk.length)) end('busy');
       else chunks.push(chunk);
     };

@@ -9,7 +9,7 @@ import * as assert from 'uvu/assert';
 import type { Json } from '../../core/lib/json.ts';
 import { EMPTY_ASK, EMPTY_PAGE } from '../../core/testing/empty-page.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
-import { Liar } from '../testing/liar.ts';
+import { Liar } from '../testing/byzantine.ts';
 import { Member, until } from '../testing/member.ts';
 
 const LATE = 'ffffffffffff-ffff-liar';

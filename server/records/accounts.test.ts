@@ -1,8 +1,8 @@
 // Account searches follow the current contacts and key, on each database.
 
 import * as assert from 'uvu/assert';
-import type { Record } from '../../core/record/record.ts';
-import { mayDropTerms } from '../../core/record/search-terms.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import { mayDropTerms } from '../../core/object/search-terms.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import { type AccountSearch, findAccounts } from './accounts.ts';
 import { countAll } from './statistics.ts';

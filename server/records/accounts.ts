@@ -1,10 +1,10 @@
 // Accounts as operators search and see them, over the records of this node's database.
 // Invariant: contacts are what clients have sent, and stay text.
 
-import { accountKey, accountStatus, bindingOf, registerMember } from '../../core/object/records.ts';
-import { valueOf } from '../../core/record/lattice.ts';
-import type { Record } from '../../core/record/record.ts';
-import { searchTermsOf, TERMS } from '../../core/record/search-terms.ts';
+import { valueOf } from '../../core/crdt/lattice.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import { accountKey, accountStatus, eabKeyOf, registerMember } from '../../core/object/records.ts';
+import { searchTermsOf, TERMS } from '../../core/object/search-terms.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import {
@@ -126,7 +126,7 @@ async function itemsOf(
 ): Promise<ReadonlyMap<string, { readonly item: AccountItem; readonly record: Record }>> {
   const accounts = await recordsOf(reader, 'account', ids);
   const bindings = [...accounts.values()].flatMap((account) => {
-    return bindingOf({ sha256 }, account)?.id ?? [];
+    return eabKeyOf({ sha256 }, account)?.id ?? [];
   });
   const keys = await recordsOf(reader, 'eab', bindings);
   const look = lookAt(keys.values(), nowMs);

@@ -4,6 +4,7 @@
 // Never here: judging the chains (server/cli/audit.ts does, for the auditor).
 
 import { LIMITS } from '../../core/contract/limits.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import {
   type AuditPage,
   auditPageIn,
@@ -13,7 +14,6 @@ import {
   pageId,
 } from '../../core/object/audit-page.ts';
 import { reasonName } from '../../core/object/revocation-reason.ts';
-import type { Record } from '../../core/record/record.ts';
 import type { Reader, Rows } from '../../io/store/reader.ts';
 import { recordOf } from '../../io/store/row.ts';
 import { type Page, type Place, placeText, recordsOf } from './find.ts';
@@ -38,7 +38,7 @@ export interface AuditLine {
 
 /** Pages of one node that are read together, and all that a question may read. */
 const PAGES_AT_ONCE = 8;
-const MOST_PAGES = 400;
+const MAX_PAGES = 400;
 const HEADS_AT_ONCE = 200;
 /** Pages that whoever checks a chain gets at once: some 700 KiB. */
 export const CHAIN_PAGES = 100;
@@ -82,7 +82,7 @@ export async function findAudit(reader: Reader, search: AuditSearch): Promise<Pa
     for (const trail of trails) if (trail.left === 0) pages += await goBack(reader, trail);
     const newest = newestOf(trails);
     if (newest === undefined || newest.line.atMs < sinceMs) return { items, next: null };
-    if (items.length === limit || pages > MOST_PAGES) return { items, next: last };
+    if (items.length === limit || pages > MAX_PAGES) return { items, next: last };
     const {
       trail,
       line: { atMs, id, text },

@@ -1,9 +1,9 @@
 // External account keys as operators see them: who may open accounts, and who has.
 // Invariant: no secret is read out of a record.
 
+import type { Record } from '../../core/crdt/record.ts';
 import { agreedFingerprint, entriesOf, REMOVED } from '../../core/object/eab-listing.ts';
-import { registerMember, rung } from '../../core/object/records.ts';
-import type { Record } from '../../core/record/record.ts';
+import { registerMember, storedStatus } from '../../core/object/records.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import { recordOf } from '../../io/store/row.ts';
 import { type Page, patternOf } from './find.ts';
@@ -57,7 +57,7 @@ function itemOf(record: Record, shared: readonly string[]): BindingItem {
 }
 
 function stateOf(record: Record, shared: readonly string[]): BindingItem['state'] {
-  if (rung(record, 'status') === 'revoked') return 'revoked';
+  if (storedStatus(record, 'status') === 'revoked') return 'revoked';
   const isDisabled = agreedFingerprint(entriesOf(record)) === REMOVED;
   if (isDisabled && record.fields['used'] === undefined) return 'disabled';
   const isMadeSo = registerMember(record, 'made', 'isShared') === true;

@@ -1,7 +1,7 @@
 // Totals, exports and the bounds on their work, in each database.
 
 import * as assert from 'uvu/assert';
-import type { Record } from '../../core/record/record.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import { exportCertificates } from './certificate-export.ts';
 import { countCertificates } from './certificate-total.ts';
 import { type CertificateSearch, findCertificates } from './certificates.ts';

@@ -3,13 +3,13 @@
 // Never here: HTTP, what is asked of the core, what counts as renewed (renewals.ts).
 
 import { revocationReason } from '../../core/acme/compromise.ts';
-import { SERVER } from '../../core/acme/own-certificate.ts';
+import { SERVER } from '../../core/ca/own-certificate.ts';
 import { isWithin } from '../../core/contract/role.ts';
-import { certificateMade, registerMember } from '../../core/object/records.ts';
+import { isTimestamp, timestampMs } from '../../core/crdt/hlc.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import { certificateSpec, registerMember } from '../../core/object/records.ts';
 import { REVOCATION_REASONS, reasonName } from '../../core/object/revocation-reason.ts';
-import { isStamp, stampMs } from '../../core/record/hlc.ts';
-import type { Record } from '../../core/record/record.ts';
-import { MAX_VALUES, TERMS, termOf } from '../../core/record/search-terms.ts';
+import { MAX_VALUES, TERMS, termOf } from '../../core/object/search-terms.ts';
 import { toPem } from '../../io/files/pem.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import { type CertificateSummary, summarize } from '../x509/summary.ts';
@@ -164,7 +164,7 @@ export function isMeant(
   { ca, issuedAfterMs, issuedBeforeMs }: CertificateSearch,
 ): boolean {
   const issuedMs = issuedMsOf(record);
-  const { ca: own } = certificateMade(record);
+  const { ca: own } = certificateSpec(record);
   // One of the keys of a CA can be meant, too.
   if (ca !== undefined && own !== ca && !isWithin([ca], own)) return false;
   return issuedMs >= (issuedAfterMs ?? 0) && issuedMs < (issuedBeforeMs ?? Infinity);
@@ -173,7 +173,7 @@ export function isMeant(
 /** When a certificate was written down; its validity begins earlier. */
 export function issuedMsOf(record: Record): number {
   const at = (record.fields['made'] as { readonly at?: unknown } | undefined)?.at;
-  return isStamp(at) ? stampMs(at) : certificateMade(record).notBeforeMs;
+  return isTimestamp(at) ? timestampMs(at) : certificateSpec(record).notBeforeMs;
 }
 
 /**
@@ -188,7 +188,7 @@ export async function showCertificate(
 ): Promise<CertificateDetails | undefined> {
   const record = (await recordsOf(reader, 'certificate', [serial])).get(serial);
   if (record === undefined || record.fields['made'] === undefined) return undefined;
-  const { order, profile, spkiHash, der } = certificateMade(record);
+  const { order, profile, spkiHash, der } = certificateSpec(record);
   const renewed = await renewedAmong(reader, [record], nowMs, cas);
   const bytes = Buffer.from(der, 'base64');
   return {
@@ -251,7 +251,7 @@ async function renewedAmong(
   cas: readonly string[] | undefined,
 ): Promise<ReadonlySet<string>> {
   const hits = records.flatMap((record) => {
-    const place = { atMs: certificateMade(record).notAfterMs, id: record.id };
+    const place = { atMs: certificateSpec(record).notAfterMs, id: record.id };
     return namesOf(record).map((name) => ({ term: termOf(TERMS.name, name), ...place }));
   });
   const renewals = new Renewals(reader, nowMs, cas);
@@ -261,7 +261,7 @@ async function renewedAmong(
 }
 
 function itemOf(record: Record, nowMs: number, renewed: boolean): CertificateItem {
-  const { notBeforeMs, notAfterMs, account, ca } = certificateMade(record);
+  const { notBeforeMs, notAfterMs, account, ca } = certificateSpec(record);
   const isRevoked = record.fields['status'] === 'revoked';
   return {
     serial: record.id,
@@ -279,7 +279,7 @@ function itemOf(record: Record, nowMs: number, renewed: boolean): CertificateIte
 }
 
 function namesOf(record: Record): readonly string[] {
-  return certificateMade(record).identifiers.map(({ value }) => value);
+  return certificateSpec(record).identifiers.map(({ value }) => value);
 }
 
 function reasonOf(record: Record): string {

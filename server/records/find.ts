@@ -2,8 +2,8 @@
 // that a search has found.
 // Invariant: every value is a parameter, because readers keep each statement that they have prepared.
 
-import type { Record } from '../../core/record/record.ts';
-import { foldTerm } from '../../core/record/search-terms.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import { foldTerm } from '../../core/object/search-terms.ts';
 import type { Reader, Rows } from '../../io/store/reader.ts';
 import { type Cell, recordOf } from '../../io/store/row.ts';
 
@@ -27,7 +27,7 @@ export interface Sql {
 }
 
 export const PAGE_ITEMS = 50;
-export const MOST_ITEMS = 200;
+export const MAX_ITEMS = 200;
 
 /** Lists of ids are padded to one of two lengths, so that there are few different statements. */
 const SHORT_LIST = 50;
@@ -170,7 +170,7 @@ export function groupBy<T>(values: Iterable<T>, keyOf: (value: T) => string): Ma
 /** Parts of equal length, filled up with what nothing is called. */
 export function partsOf(texts: readonly string[]): readonly (readonly string[])[] {
   const parts: string[][] = [];
-  const size = texts.length > MOST_ITEMS ? LONG_LIST : SHORT_LIST;
+  const size = texts.length > MAX_ITEMS ? LONG_LIST : SHORT_LIST;
   for (let at = 0; at < texts.length; at += size) {
     const part = texts.slice(at, at + size);
     parts.push([...part, ...Array<string>(size - part.length).fill('')]);

@@ -1,8 +1,8 @@
 // Records that were read from a database, as the core looks at them to find out what they amount to.
 // Invariant: nothing more is read: what was not handed in does not exist.
 
+import type { Record } from '../../core/crdt/record.ts';
 import type { Look } from '../../core/object/records.ts';
-import type { Record } from '../../core/record/record.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 
 export function lookAt(records: Iterable<Record>, wallMs: number): Look {

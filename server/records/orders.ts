@@ -2,22 +2,22 @@
 // get it. Expired orders are removed a day later.
 // Invariant: the status is what a client would be told.
 
+import { valueOf } from '../../core/crdt/lattice.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import {
-  authorizationMade,
+  authorizationSpec,
   authorizationStatus,
   challengeStatus,
-  orderMade,
+  orderSpec,
   orderStatus,
   registerMember,
 } from '../../core/object/records.ts';
-import { valueOf } from '../../core/record/lattice.ts';
-import type { Record } from '../../core/record/record.ts';
-import { TERMS } from '../../core/record/search-terms.ts';
+import { TERMS } from '../../core/object/search-terms.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import {
   all,
   beyond,
-  MOST_ITEMS,
+  MAX_ITEMS,
   type Page,
   type Place,
   pageOf,
@@ -88,7 +88,7 @@ export async function findOrders(
   const items = new Map<string, OrderItem>();
   let seen = 0;
   while (seen < places.length && items.size < limit) {
-    const ids = places.slice(seen, seen + (seen === 0 ? limit : MOST_ITEMS)).map(({ id }) => id);
+    const ids = places.slice(seen, seen + (seen === 0 ? limit : MAX_ITEMS)).map(({ id }) => id);
     const details = await detailsOf(reader, ids, nowMs);
     for (const id of ids) {
       if (items.size === limit) break;
@@ -140,13 +140,13 @@ async function detailsOf(
 ): Promise<ReadonlyMap<string, OrderDetails>> {
   const orders = [...(await recordsOf(reader, 'order', ids)).values()];
   const whole = orders.filter(({ fields }) => fields['made'] !== undefined);
-  const parts = whole.flatMap((order) => orderMade(order).authorizations);
+  const parts = whole.flatMap((order) => orderSpec(order).authorizations);
   const authorizations = await recordsOf(reader, 'authorization', parts);
   const look = lookAt(authorizations.values(), nowMs);
   const show = (order: Record): OrderDetails => {
-    const { identifiers, account, profile, createdMs, expiresMs } = orderMade(order);
+    const { identifiers, account, profile, createdMs, expiresMs } = orderSpec(order);
     const state = orderStatus(look, order);
-    const items = orderMade(order).authorizations.flatMap((id) => {
+    const items = orderSpec(order).authorizations.flatMap((id) => {
       const record = authorizations.get(id);
       return record?.fields['made'] === undefined ? [] : [authorizationItem(record, nowMs)];
     });
@@ -168,7 +168,7 @@ function isLost({ failure, state }: AuthorizationItem): boolean {
 }
 
 function authorizationItem(record: Record, nowMs: number): AuthorizationItem {
-  const { identifier, wildcard, challenges } = authorizationMade(record);
+  const { identifier, wildcard, challenges } = authorizationSpec(record);
   const states = challenges.map((type) => [type, challengeStatus(record, type)]);
   return {
     id: record.id,

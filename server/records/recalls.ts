@@ -4,11 +4,17 @@
 // its names as there were old ones: several hosts may share names and account.
 // Never here: changing anything.
 
-import { endKey, isEnded, type Recall, recallOf, replacedMsOf } from '../../core/acme/recall.ts';
-import { certificateMade, rung } from '../../core/object/records.ts';
-import { valueOf } from '../../core/record/lattice.ts';
-import type { Record } from '../../core/record/record.ts';
-import { TERMS, termOf } from '../../core/record/search-terms.ts';
+import { valueOf } from '../../core/crdt/lattice.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import { certificateSpec, storedStatus } from '../../core/object/records.ts';
+import { TERMS, termOf } from '../../core/object/search-terms.ts';
+import {
+  endKey,
+  isEnded,
+  type Recall,
+  recallOf,
+  replacedMsOf,
+} from '../../core/revocation/recall.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import { issuedMsOf } from './certificates.ts';
 import { groupBy, recordsOf } from './find.ts';
@@ -287,7 +293,7 @@ function entryOf(record: Record, nowMs: number): Entry {
     id: record.id,
     key: keyOf(record),
     issuedMs: issuedMsOf(record),
-    notAfterMs: certificateMade(record).notAfterMs,
+    notAfterMs: certificateSpec(record).notAfterMs,
     recalledMs: recallOf(record)?.atMs,
     isValid: isValid(record, nowMs),
     hasNamedSuccessor: hasNamedSuccessor(record),
@@ -299,18 +305,18 @@ function hasNamedSuccessor({ fields }: Record): boolean {
 }
 
 function isRevoked(record: Record): boolean {
-  return rung(record, 'status') === 'revoked';
+  return storedStatus(record, 'status') === 'revoked';
 }
 
 function isValid(record: Record, nowMs: number): boolean {
-  return !isRevoked(record) && certificateMade(record).notAfterMs > nowMs;
+  return !isRevoked(record) && certificateSpec(record).notAfterMs > nowMs;
 }
 
 /** Account and names. */
 function keyOf(record: Record): string {
-  return [certificateMade(record).account, ...[...namesOf(record)].sort()].join(' ');
+  return [certificateSpec(record).account, ...[...namesOf(record)].sort()].join(' ');
 }
 
 function namesOf(record: Record): readonly string[] {
-  return certificateMade(record).identifiers.map(({ value }) => value);
+  return certificateSpec(record).identifiers.map(({ value }) => value);
 }

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Callback, suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
-import type { Record } from '../../core/record/record.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Store } from '../../io/store/store.ts';
 import {

@@ -5,7 +5,7 @@
 // short-lived certificates.) Never here: a self-join, which is quadratic when many certificates share a name.
 
 import { isWithin } from '../../core/contract/role.ts';
-import { TERMS } from '../../core/record/search-terms.ts';
+import { TERMS } from '../../core/object/search-terms.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import { groupBy, marks, partsOf, type Sql } from './find.ts';
 

@@ -4,9 +4,9 @@
 // counting took, so that nobody who looks often keeps the database busy.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SERVER } from '../../core/acme/own-certificate.ts';
+import { SERVER } from '../../core/ca/own-certificate.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
-import { TERMS } from '../../core/record/search-terms.ts';
+import { TERMS } from '../../core/object/search-terms.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Sql } from './find.ts';
 import { wordsOf } from './problems.ts';
@@ -52,7 +52,7 @@ const WEEKS = 13;
 /** Clients renew in the last third of the time of a certificate, or in its last month. */
 const WEEKS_DUE = 5;
 const DAYS = 30;
-const LEAST_AGE_MS = 2_000;
+const MIN_AGE_MS = 2_000;
 /** How long whoever looks waits for newer figures than there are. */
 const PATIENCE_MS = 300;
 /** Of the time, one part in so many may go into counting. */
@@ -89,7 +89,7 @@ export class StatisticsDesk {
     try {
       this.#latest = await countAll(this.#reader, beganMs);
       const doneMs = this.#nowMs();
-      this.#dueMs = doneMs + Math.max(LEAST_AGE_MS, SHARE * (doneMs - beganMs));
+      this.#dueMs = doneMs + Math.max(MIN_AGE_MS, SHARE * (doneMs - beganMs));
       return this.#latest;
     } finally {
       this.#counting = undefined;

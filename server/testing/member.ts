@@ -27,7 +27,7 @@ import { listen } from '../http/listen.ts';
 import { exposition, watchCore } from '../http/meter.ts';
 import { Refusals } from '../http/refusals.ts';
 import { speakTlsToo } from '../http/tls-too.ts';
-import { BesideKey } from '../issuance-log/beside-key.ts';
+import { VoteFile } from '../issuance-log/vote-file.ts';
 import { AuditFile } from '../node/audit-file.ts';
 import { AuditLog } from '../node/audit-log.ts';
 import { Engine } from '../node/engine.ts';
@@ -243,11 +243,11 @@ export class Member {
 
   /** Has it keep an issuance log; the key signs nothing but sizes, the file beside it is real. */
   keepLog(log: LogPolicy, directory: string): void {
-    const file = new BesideKey(directory, log.id);
+    const file = new VoteFile(directory, log.id);
     this.engine.logKey = {
       sign: ({ size }) => ({ note: `${log.id} ${size}`, signatures: [] }),
-      besideKey: () => file.read(),
-      keepBesideKey: (text) => file.write(text),
+      voteFile: () => file.read(),
+      writeVoteFile: (text) => file.write(text),
     };
     this.engine.configure({ ...this.#policy, log }, undefined);
   }

@@ -1,5 +1,5 @@
 // A proxy before a node's admin listener: keeps what passes, and can spoil it.
-// Invariant: what is not spoilt passes octet for octet, but no other protocol does: as with most
+// Invariant: what is not spoilt passes byte for byte, but no other protocol does: as with most
 // proxies, the headers that ask for one end here (RFC 9110 §7.6.1).
 
 import { createServer, type IncomingMessage, request, type Server } from 'node:http';

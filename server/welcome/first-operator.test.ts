@@ -78,8 +78,8 @@ test('the certificate of the first administrator is written once, and is his', a
     assert.is(statSync(key).mode & 0o777, 0o600);
     const view = member.engine.operator();
     if (view === 'stopped') throw new Error(view);
-    const octets = Buffer.from(certificate.fingerprint256.replaceAll(':', ''), 'hex');
-    const [hash, serial] = [octets.toString('base64url'), certificate.serialNumber.toLowerCase()];
+    const bytes = Buffer.from(certificate.fingerprint256.replaceAll(':', ''), 'hex');
+    const [hash, serial] = [bytes.toString('base64url'), certificate.serialNumber.toLowerCase()];
     const proof = { kind: 'certificate', certificate: hash, serial } as const;
     const known = await view.administer({ kind: 'identify', proof });
     assert.match(String(known?.body), /"name":"Jane Doe","role":"administrator"/);

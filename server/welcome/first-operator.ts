@@ -7,7 +7,7 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Tokenless } from '../../core/operator/tokenless.ts';
+import type { Tokenless } from '../../core/operators/tokenless.ts';
 import type { Config } from '../../io/config/index.ts';
 import { parseListenAddress } from '../../io/config/setting/address.ts';
 import { readCertificates } from '../../io/files/credentials.ts';
@@ -94,8 +94,8 @@ async function certify(
   if (existsSync(certFile)) {
     // Of an earlier database, or copied here from another node.
     const { fingerprint256 } = new X509Certificate(readCertificates(certFile));
-    const octets = Buffer.from(fingerprint256.replaceAll(':', ''), 'hex');
-    if (await create(engine, name, octets.toString('base64url'))) report(written);
+    const bytes = Buffer.from(fingerprint256.replaceAll(':', ''), 'hex');
+    if (await create(engine, name, bytes.toString('base64url'))) report(written);
     return;
   }
   const issued = issueToOperator(name, authority(), Date.now());

@@ -185,9 +185,9 @@ function copyable(lines: readonly string[]): Html {
 `;
 }
 
-/** May be broken after each octet; what is copied has no breaks. */
+/** May be broken after each byte; what is copied has no breaks. */
 function breakable(fingerprint: string): readonly Html[] {
-  return fingerprint.split(/(?<=:)/).map((octet) => html`${octet}<wbr>`);
+  return fingerprint.split(/(?<=:)/).map((byte) => html`${byte}<wbr>`);
 }
 
 /** Whatever its maker has called it, in any script. */

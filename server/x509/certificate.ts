@@ -49,7 +49,7 @@ export interface Certificate {
   readonly tbs: Uint8Array;
   /** 1, 2 or 3. */
   readonly version: number;
-  /** Lower-case hexadecimal without leading zero octets. */
+  /** Lower-case hexadecimal without leading zero bytes. */
   readonly serial: string;
   /** The AlgorithmIdentifier inside the signed part, and the one outside. */
   readonly signedAlgorithm: Uint8Array;

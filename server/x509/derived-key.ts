@@ -1,5 +1,5 @@
 // Signing keys that follow from a secret, and signatures that follow from key and message: so all
-// nodes that hold the secret have one key, and sign the same octets the same way.
+// nodes that hold the secret have one key, and sign the same bytes the same way.
 // Invariant: no randomness.
 
 import { checkPrimeSync, createECDH, createPrivateKey, hkdfSync } from 'node:crypto';
@@ -37,10 +37,10 @@ export function signAlike(key: CaKey, message: Uint8Array): Uint8Array {
 
 function pemOf(type: CaKeyType, secret: Uint8Array): string {
   if (isMlDsa(type)) {
-    return toPem('PRIVATE KEY', writeMlDsaKey(mlDsaKeyOfSeed(type, octets(secret, 'seed', 32))));
+    return toPem('PRIVATE KEY', writeMlDsaKey(mlDsaKeyOfSeed(type, bytes(secret, 'seed', 32))));
   }
   if (type === 'ed25519') {
-    const seed = octets(secret, 'seed', 32);
+    const seed = bytes(secret, 'seed', 32);
     return toPem('PRIVATE KEY', Buffer.concat([ED25519_PREFIX, seed]));
   }
   const jwk = isCurve(type) ? ecJwk(type, secret) : rsaJwk(secret);
@@ -52,13 +52,13 @@ function isCurve(type: string): type is Curve {
   return Object.hasOwn(CURVES, type);
 }
 
-/** 16 octets more than the order has make the bias of the remainder negligible (FIPS 186-5 A.2.1). */
+/** 16 bytes more than the order has make the bias of the remainder negligible (FIPS 186-5 A.2.1). */
 function ecJwk(type: Curve, secret: Uint8Array): { [member: string]: string } {
   const { name, crv, noble } = CURVES[type];
   const length = noble.Point.Fn.BYTES;
   const order = noble.Point.Fn.ORDER;
-  const scalar = (numberOf(octets(secret, 'scalar', length + 16)) % (order - 1n)) + 1n;
-  const d = octetsOf(scalar, length);
+  const scalar = (numberOf(bytes(secret, 'scalar', length + 16)) % (order - 1n)) + 1n;
+  const d = bytesOf(scalar, length);
   const pair = createECDH(name);
   pair.setPrivateKey(d);
   const point = pair.getPublicKey();
@@ -74,17 +74,14 @@ function rsaJwk(secret: Uint8Array): { [member: string]: string } {
     ...{ n: p * q, e: RSA_EXPONENT, d, p, q },
     ...{ dp: d % (p - 1n), dq: d % (q - 1n), qi: inverse(q, p) },
   };
-  const members = Object.entries(numbers).map(([name, value]) => [
-    name,
-    base64Url(octetsOf(value)),
-  ]);
+  const members = Object.entries(numbers).map(([name, value]) => [name, base64Url(bytesOf(value))]);
   return { kty: 'RSA', ...Object.fromEntries(members) };
 }
 
 /** The first prime from a number on that the secret gives, with both upper bits set. */
 function primeOf(secret: Uint8Array, label: string): bigint {
   const bits = BigInt(RSA_BITS / 2);
-  const start = numberOf(octets(secret, label, RSA_BITS / 16));
+  const start = numberOf(bytes(secret, label, RSA_BITS / 16));
   let candidate = start | (3n << (bits - 2n)) | 1n;
   while ((candidate - 1n) % RSA_EXPONENT === 0n || !checkPrimeSync(candidate)) candidate += 2n;
   return candidate;
@@ -97,21 +94,18 @@ function inverse(value: bigint, modulus: bigint): bigint {
   return ((x % modulus) + modulus) % modulus;
 }
 
-function octets(secret: Uint8Array, label: string, length: number): Uint8Array {
+function bytes(secret: Uint8Array, label: string, length: number): Uint8Array {
   return new Uint8Array(hkdfSync('sha256', secret, 'akamu derived key v1', label, length));
 }
 
-function numberOf(octets: Uint8Array): bigint {
-  return BigInt(`0x${Buffer.from(octets).toString('hex')}`);
+function numberOf(bytes: Uint8Array): bigint {
+  return BigInt(`0x${Buffer.from(bytes).toString('hex')}`);
 }
 
-function octetsOf(
-  value: bigint,
-  length: number = Math.ceil(value.toString(16).length / 2),
-): Buffer {
+function bytesOf(value: bigint, length: number = Math.ceil(value.toString(16).length / 2)): Buffer {
   return Buffer.from(value.toString(16).padStart(2 * length, '0'), 'hex');
 }
 
-function base64Url(octets: Uint8Array): string {
-  return Buffer.from(octets).toString('base64url');
+function base64Url(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString('base64url');
 }

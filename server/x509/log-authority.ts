@@ -1,6 +1,6 @@
 // The certificate of a CA that issues through its log (MTC, Representing Certification Authorities): a
 // trust anchor, unsigned (RFC 9925), since its key signs nothing but subtrees and revocation lists.
-// Invariant: it is a function of id, key and URL, so every node of a cluster has the same octets,
+// Invariant: it is a function of id, key and URL, so every node of a cluster has the same bytes,
 // whenever it makes them.
 
 import { FORMAT } from '../../core/issuance-log/format.ts';
@@ -118,7 +118,7 @@ function readAuthorityValue(value: Uint8Array): LogAuthority['serials'] {
   });
   fields.end();
   if (childrenOf(hash, 'the hash')[0]?.bytes.join() !== encodedOid('sha256').join()) {
-    refuse(`its log does not use SHA-256 (${OID.sha256}, ${FORMAT.hashOctets} bytes)`);
+    refuse(`its log does not use SHA-256 (${OID.sha256}, ${FORMAT.hashBytes} bytes)`);
   }
   if (Buffer.compare(algorithm, signatureAlgorithmOf('ml-dsa-44').der) !== 0) {
     refuse('its log is not signed with ML-DSA-44');

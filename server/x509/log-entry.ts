@@ -1,7 +1,7 @@
 // What stands in the log of a Merkle Tree certificate, and the certificate made of it again (MTC, Log
 // Entries and Certificate Format). The entry is the part of the certificate that would be signed, with
 // a hash in place of the key, and without what only the place in the log decides.
-// Invariant: entry and certificate make each other, octet by octet.
+// Invariant: entry and certificate make each other, byte by byte.
 
 import { concatBytes } from '../../core/lib/bytes.ts';
 import { bitString, contextTag, integer, octetString, sequence, TAG } from '../../io/crypto/der.ts';
@@ -17,7 +17,7 @@ import { encodedOid } from './oids.ts';
 
 export const PROOF_ALGORITHM: Uint8Array = sequence(encodedOid('mtcProof'));
 
-/** The contents octets of the TBSCertificateLogEntry that a plan makes; its serial has no say. */
+/** The contents bytes of the TBSCertificateLogEntry that a plan makes; its serial has no say. */
 export function planLogEntry(plan: Omit<CertificatePlan, 'serial'>): Uint8Array {
   return logEntryOf(encodeTbs({ ...plan, serial: Uint8Array.of(0) }, PROOF_ALGORITHM));
 }

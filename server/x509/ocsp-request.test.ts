@@ -64,7 +64,7 @@ test('RFC 6960 §4.1.2: unknown extensions are passed over, unless they are crit
   assert.is(read({ ofAll: [nonce] }).isUnderstood, true);
 });
 
-test('RFC 9654 §2.1: a nonce has 1 to 128 octets, also where it is not in a string of its own', () => {
+test('RFC 9654 §2.1: a nonce has 1 to 128 bytes, also where it is not in a string of its own', () => {
   for (const length of [1, 16, 32, 128]) {
     for (const value of [octetString(filled(length)), filled(length)]) {
       assert.equal(read({ ofAll: [extension('ocspNonce', value)] }).nonce, value);

@@ -1,6 +1,6 @@
 // OCSP requests (RFC 6960 §4.1): whose status is asked for, and the nonce that the answer is to carry.
 // A signature and the name of who asks are passed over (RFC 5019 §2.1.2).
-// Invariant: what names a certificate is given back octet for octet, since clients compare it.
+// Invariant: what names a certificate is given back byte for byte, since clients compare it.
 
 import { toHex } from '../../core/lib/bytes.ts';
 import type { Reading } from '../../core/lib/json.ts';
@@ -29,7 +29,7 @@ export interface CertId {
   readonly hash: CertIdHash | undefined;
   readonly issuerNameHash: Uint8Array;
   readonly issuerKeyHash: Uint8Array;
-  /** Lower-case hexadecimal without leading zero octets. */
+  /** Lower-case hexadecimal without leading zero bytes. */
   readonly serial: string;
 }
 
@@ -43,9 +43,9 @@ export interface OcspRequest {
 }
 
 /** RFC 9654 §2.1. */
-const MOST_NONCE_OCTETS = 128;
-/** A serial number has 20 octets at most (RFC 5280 §4.1.2.2); this leaves room for odd ones. */
-const MOST_SERIAL_OCTETS = 32;
+const MAX_NONCE_BYTES = 128;
+/** A serial number has 20 bytes at most (RFC 5280 §4.1.2.2); this leaves room for odd ones. */
+const MAX_SERIAL_BYTES = 32;
 
 /** Reads a DER request. */
 export function readOcspRequest(der: Uint8Array): Reading<OcspRequest> {
@@ -96,7 +96,7 @@ function readCertId({ bytes, content }: DerValue): CertId {
   const issuerKeyHash = parts.next(TAG.octetString, 'the hash of the key').content;
   const serial = unsignedOf(parts.next(TAG.integer, 'the serial number'), 'the serial number');
   parts.end();
-  if (serial.length > MOST_SERIAL_OCTETS) refuse('the serial number is too long');
+  if (serial.length > MAX_SERIAL_BYTES) refuse('the serial number is too long');
   return { der: bytes, hash, issuerNameHash, issuerKeyHash, serial: toHex(serial) };
 }
 
@@ -120,6 +120,6 @@ function nonceIn(extensions: readonly Extension[]): Uint8Array | undefined {
   if (value === undefined) return undefined;
   const reading = attempt('the nonce', () => readDer(value, TAG.octetString, 'the nonce').content);
   const { length } = reading.ok ? reading.value : value;
-  if (length > 0 && length <= MOST_NONCE_OCTETS) return value;
-  return refuse(`the nonce is ${length} bytes; it must be 1 to ${MOST_NONCE_OCTETS}`);
+  if (length > 0 && length <= MAX_NONCE_BYTES) return value;
+  return refuse(`the nonce is ${length} bytes; it must be 1 to ${MAX_NONCE_BYTES}`);
 }

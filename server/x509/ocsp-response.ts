@@ -1,5 +1,5 @@
 // OCSP responses (RFC 6960 §4.2), with the responder named by its key, as RFC 5019 has it.
-// Invariant: what is signed follows from the content alone; with a signer that signs the same octets
+// Invariant: what is signed follows from the content alone; with a signer that signs the same bytes
 // the same way, so does the whole answer.
 
 import { hash } from 'node:crypto';

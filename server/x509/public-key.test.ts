@@ -28,7 +28,7 @@ function ecSpki(namedCurve: string): Uint8Array {
   return new Uint8Array(publicKey.export({ type: 'spki', format: 'der' }));
 }
 
-/** The key with one octet of its point changed. */
+/** The key with one byte of its point changed. */
 function offCurve(): Uint8Array {
   const spki = ecSpki('P-256');
   spki[spki.length - 1]! ^= 1;

@@ -40,7 +40,7 @@ interface KindRow {
   readonly kind: KeyKind;
   /** AlgorithmIdentifier as DER; anything else is another kind. */
   readonly algorithm: Uint8Array;
-  /** Octets of `bits`; RSA's vary. */
+  /** Bytes of `bits`; RSA's vary. */
   readonly length: number;
 }
 
@@ -118,7 +118,7 @@ function checkedEcKey(row: KindRow, bits: Uint8Array): KeyObject {
     refuse(`the ${row.kind} key is not an uncompressed point of ${row.length} bytes`);
   }
   const middle = (row.length + 1) / 2;
-  const coordinate = (octets: Uint8Array): string => Buffer.from(octets).toString('base64url');
+  const coordinate = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64url');
   const x = coordinate(bits.subarray(1, middle));
   const y = coordinate(bits.subarray(middle));
   try {

@@ -14,7 +14,7 @@ import {
   type ClientState,
   type HeldCertificate,
   keep,
-  MOST_KEYS,
+  MAX_KEYS,
   startOver,
 } from './client-state.ts';
 import { headerOf, problemOf } from './exchange-facts.ts';
@@ -79,7 +79,7 @@ export const ACCOUNT_STAGES: Stages = {
       const key = keyFor(scene);
       flow.memory.newKey = key;
       // If the answer is lost, the account may have either key.
-      keep(client.otherKeys, key, MOST_KEYS);
+      keep(client.otherKeys, key, MAX_KEYS);
       const payload = keyChangePayload(world.baseUrl, client, key);
       return { target: '/acme/key-change', payload, inner: { key } };
     },
@@ -89,7 +89,7 @@ export const ACCOUNT_STAGES: Stages = {
         client.otherKeys = client.otherKeys.filter((other) => other !== key);
       }
       if (response.status !== 200) return failure(response);
-      keep(client.formerKeys, client.key, MOST_KEYS);
+      keep(client.formerKeys, client.key, MAX_KEYS);
       client.key = key;
       client.otherKeys = [];
       return go('look-account');

@@ -27,7 +27,7 @@ import { bodyOf, headerOf, problemOf } from './exchange-facts.ts';
 import { PROPAGATION_US } from './internet.ts';
 
 /** Looks at one thing before a client gives up on it. */
-const MOST_POLLS = 60;
+const MAX_POLLS = 60;
 /** How long a record is good that says when it ends. */
 const RECORD_MS = 60_000;
 /** What a client remembers of each kind. */
@@ -348,7 +348,7 @@ function follow(scene: Scene, response: WebResponse): Next {
 function poll(scene: Scene, response: WebResponse, stage: string): Next {
   const { memory } = scene.flow;
   memory.polls = (memory.polls ?? 0) + 1;
-  if (memory.polls > MOST_POLLS) return { end: 'lost', why: 'it takes too long' };
+  if (memory.polls > MAX_POLLS) return { end: 'lost', why: 'it takes too long' };
   return go(stage, pollUs(scene, response));
 }
 

@@ -10,8 +10,8 @@ import type { ClientDecision, Planner } from '../plan/plan.ts';
 import { CHOICES, KEYED } from '../world/profiles.ts';
 import { MISTAKES } from './client-certificate.ts';
 import { KEYS } from './client-flow.ts';
+import { PREY_NAMES, RENEWED_NAMES } from './client-misuse.ts';
 import { WISH_NAMES } from './client-subscription.ts';
-import { PREY_NAMES, RENEWED_NAMES } from './client-trespass.ts';
 import { BENDS } from './exchange-facts.ts';
 
 type With = { readonly [member: string]: Json };

@@ -138,7 +138,7 @@ export interface ClientState {
 }
 
 /** Keys of each sort that a client remembers. */
-export const MOST_KEYS = 4;
+export const MAX_KEYS = 4;
 const POLLS_MS = [250, 1000, 2000, 5000] as const;
 
 export function newClient(world: World, index: number): ClientState {
@@ -179,7 +179,7 @@ export function newFlow(
 
 /** Begins anew with a key and no account. */
 export function startOver(world: World, client: ClientState): void {
-  keep(client.formerKeys, client.key, MOST_KEYS);
+  keep(client.formerKeys, client.key, MAX_KEYS);
   client.account = undefined;
   client.otherKeys = [];
   client.key = freshKey(world, client);

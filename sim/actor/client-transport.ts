@@ -1,5 +1,5 @@
 // How clients get a request through: a nonce from the pool or a new one, a time limit, another try
-// after a lost answer, a dead node, badNonce or 503; now and then the same octets twice.
+// after a lost answer, a dead node, badNonce or 503; now and then the same bytes twice.
 // Invariant: each call of `ask` ends in exactly one `done`, whatever is lost on the way.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
@@ -18,9 +18,9 @@ const REPLAY = stream('client.replay');
 const REPLAY_LATE = stream('client.replay-late');
 
 /** Tries of one request before a client gives its flow up. */
-const MOST_FAILURES = 12;
+const MAX_FAILURES = 12;
 /** badNonce answers in a row before a client gives up; a random load balancer causes many. */
-const MOST_BAD_NONCES = 40;
+const MAX_BAD_NONCES = 40;
 const FIRST_BACK_OFF_US = 500 * MS;
 const LONGEST_BACK_OFF_US = 10 * SECOND;
 /** A pool holds at most this many nonces. */
@@ -149,7 +149,7 @@ export class Transport {
     const isMeant = ask.bend === 'nonce' || ask.bend === 'used-nonce';
     const isBadNonce = problemOf(response) === 'badNonce' && !isMeant;
     flow.badNonces = isBadNonce ? flow.badNonces + 1 : 0;
-    if (isBadNonce && flow.badNonces > MOST_BAD_NONCES && !this.#isHealed) done(undefined);
+    if (isBadNonce && flow.badNonces > MAX_BAD_NONCES && !this.#isHealed) done(undefined);
     else if (isBadNonce) again();
     else if (response.status >= 500) this.#again(client, flow, response, done, again);
     else if (isWrongSignature(response) && this.#tryOtherKey(client, flow, ask)) again();
@@ -168,7 +168,7 @@ export class Transport {
     again: () => void,
   ): void {
     const failures = ++flow.failures;
-    if (failures > MOST_FAILURES && !flow.mustSucceed && !this.#isHealed) {
+    if (failures > MAX_FAILURES && !flow.mustSucceed && !this.#isHealed) {
       done(undefined);
       return;
     }
@@ -191,7 +191,7 @@ export class Transport {
     return true;
   }
 
-  /** Somebody between client and server sends the same octets once more, at once or much later. */
+  /** Somebody between client and server sends the same bytes once more, at once or much later. */
   #replay(client: ClientState, web: WebRequest): void {
     const { draws, nowUs } = this.#world;
     const [entity, index] = [client.index, client.requests];

@@ -8,18 +8,18 @@ import type { Actor, ActorFactory, World } from '../world/world.ts';
 import { ACCOUNT_STAGES } from './client-account.ts';
 import { CERTIFICATE_STAGES } from './client-certificate.ts';
 import { isNext, type Next, type Scene, type Stage, type Stages } from './client-flow.ts';
+import { TRESPASS_STAGES } from './client-misuse.ts';
 import { RENEWAL_STAGES } from './client-renewal.ts';
 import { type ClientState, type Flow, newClient, newFlow, startOver } from './client-state.ts';
 import { SUBSCRIPTION_STAGES } from './client-subscription.ts';
 import { isWrongSignature, Transport } from './client-transport.ts';
-import { TRESPASS_STAGES } from './client-trespass.ts';
 import { problemOf } from './exchange-facts.ts';
 import { SimulatedInternet } from './internet.ts';
 
 /** Flows a client has under way at once; more wait. */
-const MOST_RUNNING = 3;
+const MAX_RUNNING = 3;
 /** Flows that wait for a client; further ones are not begun. */
-const MOST_WAITING = 50;
+const MAX_WAITING = 50;
 /** Clients that get a last certificate once everything has healed. */
 const LAST_ONES = 8;
 /** Flows that change who the client is run alone. */
@@ -82,7 +82,7 @@ class Clients implements Actor {
   }
 
   #begin(client: ClientState, operation: string, input: Flow['with'], mustSucceed: boolean): void {
-    if (client.waiting.length >= MOST_WAITING && !mustSucceed) return;
+    if (client.waiting.length >= MAX_WAITING && !mustSucceed) return;
     client.waiting.push(newFlow(++this.#flows, operation, input, 'account', mustSucceed));
     this.#startWaiting(client);
   }
@@ -91,7 +91,7 @@ class Clients implements Actor {
     for (let flow = client.waiting[0]; flow !== undefined; flow = client.waiting[0]) {
       const [first] = client.running;
       const mustWait = ALONE.has(flow.operation) || (first && ALONE.has(first.operation));
-      if (client.running.size >= (mustWait ? 1 : MOST_RUNNING)) return;
+      if (client.running.size >= (mustWait ? 1 : MAX_RUNNING)) return;
       client.waiting.shift();
       client.running.add(flow);
       this.#enter(client, flow);

@@ -16,7 +16,7 @@ import {
 import { MS, SECOND } from '../lib/clock.ts';
 import { stream } from '../lib/prng.ts';
 import type { Internet, World } from '../world/world.ts';
-import { Post } from './post.ts';
+import { Post } from './mail.ts';
 
 const TRAVEL = stream('internet.travel');
 const FAIL = stream('internet.fail');

@@ -4,8 +4,8 @@
 // Never here: asking, waiting, judging answers (sim/check/model-command.ts).
 
 import type { CaCommand } from '../../core/contract/input.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
-import type { Record } from '../../core/record/record.ts';
 import { type Draws, stream } from '../lib/prng.ts';
 import type { Options } from '../plan/options.ts';
 import type { OperatorDecision } from '../plan/plan.ts';
@@ -16,9 +16,9 @@ import type { WorldView } from '../world/world.ts';
 const OF = stream('operator.of');
 const PICK = stream('operator.pick');
 const REASON = stream('operator.reason');
-const MOST_PICKS = 1000;
+const MAX_PICKS = 1000;
 /** What an operator looks through. */
-const MOST_FOUND = 500;
+const MAX_FOUND = 500;
 const REASONS = [0, 1, 4, 5, 9] as const;
 
 /** External account keys in the configuration of every node, and those that operators may have made. */
@@ -42,7 +42,7 @@ export function drawAct(
   act: CaCommand['kind'],
   count: number,
 ): OperatorDecision['with'] {
-  const pick = draws.below(MOST_PICKS, PICK, 0, count);
+  const pick = draws.below(MAX_PICKS, PICK, 0, count);
   if (act === 'revoke-eab') return { pick };
   const of = draws.below(nodes, OF, 0, count);
   if (act === 'deactivate') return { of, pick };
@@ -63,7 +63,7 @@ export function commandOf(
   }
   const { record, state } = ACTS[kind];
   const disk = nodes[Number(of)]!.disk;
-  const found = disk.select({ kind: record, state, limit: MOST_FOUND });
+  const found = disk.select({ kind: record, state, limit: MAX_FOUND });
   const one = found[Number(pick) % found.length];
   if (one === undefined) return undefined;
   if (kind === 'deactivate') return { kind, account: one.id };

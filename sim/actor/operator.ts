@@ -6,9 +6,9 @@
 // another, until one has confirmed it or no node has the thing any more.
 // Never here: what an act is about (operator-acts.ts).
 
-import { readDescriptor } from '../../core/contract/descriptor.ts';
 import type { CaCommand, Command, RecallCommand } from '../../core/contract/input.ts';
-import { valueOf } from '../../core/record/lattice.ts';
+import { valueOf } from '../../core/crdt/lattice.ts';
+import { readDescriptor } from '../../core/gossip/descriptor.ts';
 import { MS, SECOND } from '../lib/clock.ts';
 import { stream } from '../lib/prng.ts';
 import { isLiar } from '../plan/members.ts';
@@ -16,12 +16,12 @@ import type { Decision, OperatorDecision, Planner } from '../plan/plan.ts';
 import type { Reply } from '../world/observation.ts';
 import type { Actor, ActorFactory, OpenRequest, World } from '../world/world.ts';
 import { plainRequest } from './client-request.ts';
+import { talk } from './command.ts';
+import { isStaffMatter, loginOf, type StaffCommand, staffCommandOf } from './operator-accounts.ts';
 import { commandOf, drawAct, idOf, isAct, isPossible } from './operator-acts.ts';
 import { planActs } from './operator-plan.ts';
 import { isRecallMatter, recallCommandOf } from './recalls.ts';
 import { isTask, taskCommandOf } from './server-tasks.ts';
-import { isStaffMatter, loginOf, type StaffCommand, staffCommandOf } from './staff.ts';
-import { talk } from './talk.ts';
 
 const GAP = stream('operator.gap');
 /** Before an act is tried again. */

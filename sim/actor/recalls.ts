@@ -3,11 +3,11 @@
 // Invariant: draws are of this file alone, so that no other decision of a seed depends on them.
 // Never here: asking nodes (operator.ts), what a right answer is (sim/check/model-recall.ts).
 
-import { recallOf } from '../../core/acme/recall.ts';
 import type { CaCommand, RecallCommand } from '../../core/contract/input.ts';
+import { valueOf } from '../../core/crdt/lattice.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { valueOf } from '../../core/record/lattice.ts';
-import type { Record } from '../../core/record/record.ts';
+import { recallOf } from '../../core/revocation/recall.ts';
 import { stream } from '../lib/prng.ts';
 import type { OperatorDecision, Planner } from '../plan/plan.ts';
 import type { WorldView } from '../world/world.ts';
@@ -15,8 +15,8 @@ import { planActs } from './operator-plan.ts';
 
 const GAP = stream('recall.gap');
 const FLOW = stream('recall.flow');
-const MOST_FOUND = 500;
-const MOST_RECALLED = 6;
+const MAX_FOUND = 500;
+const MAX_RECALLED = 6;
 const KINDS = ['recall', 'recall', 'end-recall', 'note-replaced', 'revoke-recalled'] as const;
 type Kind = (typeof KINDS)[number];
 
@@ -44,11 +44,11 @@ export function recallCommandOf(
 ): RecallCommand | Extract<CaCommand, { kind: 'revoke' }> | undefined {
   const { of = 0, pick = 0 } = what as { readonly [name: string]: Json };
   const at = nodes[Number(of)]!;
-  const certificates = at.disk.select({ kind: 'certificate', state: 'valid', limit: MOST_FOUND });
+  const certificates = at.disk.select({ kind: 'certificate', state: 'valid', limit: MAX_FOUND });
   const number = Number(pick);
   if (kind === 'recall') {
     const first = number % Math.max(1, certificates.length);
-    const chosen = certificates.slice(first, first + 1 + (number % MOST_RECALLED));
+    const chosen = certificates.slice(first, first + 1 + (number % MAX_RECALLED));
     if (chosen.length === 0) return undefined;
     return {
       kind,

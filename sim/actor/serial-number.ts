@@ -14,13 +14,13 @@ export function serialIn(der: Uint8Array): string | undefined {
 
 /** `keyId`: the key identifier of the CA, as `Policy` has it. */
 export function renewalId(keyId: string, serial: string): string {
-  // DER puts a zero octet before a first bit that is set.
+  // DER puts a zero byte before a first bit that is set.
   const isHigh = Number.parseInt(serial.slice(0, 2), 16) >= 0x80;
   return `${keyId}.${toBase64Url(fromHex(isHigh ? `00${serial}` : serial)!)}`;
 }
 
 /** The serial number in such an identifier; undefined when there is none. */
 export function serialOfRenewal(id: string): string | undefined {
-  const octets = fromBase64Url(id.split('.')[1] ?? '');
-  return octets && toHex(octets).replace(/^00/, '');
+  const bytes = fromBase64Url(id.split('.')[1] ?? '');
+  return bytes && toHex(bytes).replace(/^00/, '');
 }

@@ -22,7 +22,7 @@ export class CommandAnswers {
         return undefined;
       case 'step': {
         const { node, input } = observation;
-        if (input.kind === 'administer') this.#open[node]!.set(input.request, input.command);
+        if (input.kind === 'command') this.#open[node]!.set(input.request, input.command);
         return undefined;
       }
       case 'visible':

@@ -3,9 +3,9 @@
 // Invariant: the order is the lattices' own, not what a merge happens to do.
 
 import { LIMITS } from '../../core/contract/limits.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import { expiresMsOf, isDeletable, latticeOf } from '../../core/crdt/schema.ts';
 import type { Json } from '../../core/lib/json.ts';
-import type { Record } from '../../core/record/record.ts';
-import { expiresMsOf, isDeletable, latticeOf } from '../../core/record/schema.ts';
 import { EPOCH_MS, MS } from '../lib/clock.ts';
 
 type Fields = Record['fields'];

@@ -1,13 +1,13 @@
 // The issuance log as it lies on simulated disks, for the checkers of its promises.
 // Invariant: reads what is durable and nothing else.
 
-import { hasLostVotes, leftAt } from '../../core/issuance-log/beside-key.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import type { DurableVotes } from '../../core/issuance-log/issuance-log.ts';
 import { tileHashes, tileKey } from '../../core/issuance-log/rows.ts';
 import type { Tiles } from '../../core/issuance-log/tiles.ts';
 import type { Sha256 } from '../../core/issuance-log/tree-hash.ts';
+import { hasLostVotes, leftAt } from '../../core/issuance-log/vote-file.ts';
 import { type Batch, firstVotes, remembers, type Votes } from '../../core/issuance-log/votes.ts';
-import type { Record } from '../../core/record/record.ts';
 import type { Changes, DiskView } from '../world/observation.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
@@ -95,13 +95,13 @@ export function canGrow(world: WorldView): boolean {
 }
 
 /** The size of the log when a node went on alone: nobody else knows how it has voted up to there. */
-function leftBy({ id, disk, besideKey, policy }: NodeView): number {
+function leftBy({ id, disk, voteFile, policy }: NodeView): number {
   const row = disk.get('log.votes', LOG)?.fields as DurableVotes | undefined;
-  return leftAt(row ?? { voter: id, count: 0 }, besideKey.read(policy).log?.besideKey);
+  return leftAt(row ?? { voter: id, count: 0 }, voteFile.read(policy).log?.voteFile);
 }
 
 /** Then a node that works alone writes nothing, so that the newest database can still be put back. */
-function isOlderThanFile({ id, disk, besideKey, policy }: NodeView): boolean {
+function isOlderThanFile({ id, disk, voteFile, policy }: NodeView): boolean {
   const row = disk.get('log.votes', LOG)?.fields as DurableVotes | undefined;
-  return hasLostVotes(row ?? { voter: id, count: 0 }, besideKey.read(policy).log?.besideKey);
+  return hasLostVotes(row ?? { voter: id, count: 0 }, voteFile.read(policy).log?.voteFile);
 }

@@ -49,7 +49,7 @@ export const MARKS = {
   'a client retried after a lost answer': 'the same thing is asked twice',
   'a client gave up waiting for an answer': 'the answer comes to nobody',
   'a client found out which key its account has': 'a key change whose answer was lost',
-  'a request was replayed': 'the same octets again have to be refused',
+  'a request was replayed': 'the same bytes again have to be refused',
   'a validation failed': 'an order becomes invalid',
   'a validation stalled': 'a challenge stays in processing for long',
   'a certificate had to wait for name servers': 'its lease may be over before it is there',

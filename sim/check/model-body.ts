@@ -2,25 +2,25 @@
 // (links and objects), against the records the node holds when it answers.
 // Invariant: reads only. Never here: which status is right (model.ts).
 
-import { recallOf } from '../../core/acme/recall.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { type Identifier, identifierKey, sortIdentifiers } from '../../core/contract/identifier.ts';
 import type { WebRequest } from '../../core/contract/input.ts';
 import type { ChallengeType } from '../../core/contract/validation.ts';
+import { sameJson } from '../../core/crdt/canonical.ts';
+import { valueOf } from '../../core/crdt/lattice.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import type { Json, JsonObject } from '../../core/lib/json.ts';
 import { formatTime } from '../../core/lib/time.ts';
 import {
-  authorizationMade,
+  authorizationSpec,
   authorizationStatus,
-  certificateMade,
+  certificateSpec,
   challengeStatus,
-  orderMade,
+  orderSpec,
   registerMember,
-  rung,
+  storedStatus,
 } from '../../core/object/records.ts';
-import { sameJson } from '../../core/record/canonical.ts';
-import { valueOf } from '../../core/record/lattice.ts';
-import type { Record } from '../../core/record/record.ts';
+import { recallOf } from '../../core/revocation/recall.ts';
 import { bodyOf, headerOf, idOf, type RequestFacts } from '../actor/exchange-facts.ts';
 import { serialOfRenewal } from '../actor/serial-number.ts';
 import { POLICY } from '../world/build.ts';
@@ -113,7 +113,7 @@ function wrongNewOrder(facts: RequestFacts, body: JsonObject, shelf: Shelf): str
   if (wanted.join() !== named.join()) return `names ${named.join()}`;
   const proofs = (body['authorizations'] as readonly string[]).map((url) => {
     const record = shelf.get('authorization', idOf(url));
-    return record && authorizationMade(record).account === facts.account ? record : undefined;
+    return record && authorizationSpec(record).account === facts.account ? record : undefined;
   });
   const isIdle = proofs.some((proof) => !asked.some((name) => proof && speaksFor(proof, name)));
   if (isIdle) return 'an authorization for none of the names, or of another account';
@@ -136,11 +136,11 @@ function wrongOrder(body: JsonObject, shelf: Shelf, nowMs: number): string | und
   if (body['status'] !== shownStatus) return `status ${body['status']} instead of ${status}`;
   const ids = (body['authorizations'] as readonly string[]).map(idOf);
   // One can be good for several names.
-  if (ids.join() !== [...new Set(orderMade(order).authorizations)].join())
+  if (ids.join() !== [...new Set(orderSpec(order).authorizations)].join())
     return 'other authorizations';
-  if (body['replaces'] !== orderMade(order).replaces) return `replaces ${body['replaces']}`;
-  if (body['profile'] !== orderMade(order).profile) return `the profile ${body['profile']}`;
-  const { autoRenewal } = orderMade(order);
+  if (body['replaces'] !== orderSpec(order).replaces) return `replaces ${body['replaces']}`;
+  if (body['profile'] !== orderSpec(order).profile) return `the profile ${body['profile']}`;
+  const { autoRenewal } = orderSpec(order);
   if (autoRenewal !== undefined) return wrongRenewal(body, order, status);
   const serial = registerMember(order, 'certificate', 'serial');
   const shown = body['certificate'] === undefined ? undefined : idOf(body['certificate']);
@@ -151,12 +151,12 @@ function wrongOrder(body: JsonObject, shelf: Shelf, nowMs: number): string | und
 
 /** A certificate lasts as long as its profile said when it was ordered, less a second at its end. */
 function wrongTerms(order: Record, shelf: Shelf): string | undefined {
-  const { terms, profile } = orderMade(order);
+  const { terms, profile } = orderSpec(order);
   const serial = String(registerMember(order, 'certificate', 'serial'));
   const certificate = shelf.get('certificate', serial);
   // What is for mail has terms as well, and ends when it was asked to.
   if (profile === undefined || certificate?.fields['made'] === undefined) return undefined;
-  const { notBeforeMs, notAfterMs } = certificateMade(certificate);
+  const { notBeforeMs, notAfterMs } = certificateSpec(certificate);
   const missingMs = terms!.validityMs - (notAfterMs - notBeforeMs);
   return missingMs === 0 || missingMs === 1000 ? undefined : 'a certificate of other terms';
 }
@@ -171,7 +171,7 @@ function wrongAuthorization(
   if (record === undefined) return 'an authorization that is not there';
   const status = authorizationStatus(record, nowMs);
   if (body['status'] !== status) return `status ${body['status']} instead of ${status}`;
-  const { identifier, wildcard, subdomains = false } = authorizationMade(record);
+  const { identifier, wildcard, subdomains = false } = authorizationSpec(record);
   if (!sameJson(body['identifier'] as Json, { ...identifier })) return 'another identifier';
   // §7.1.4: `wildcard` is absent or true.
   if ((body['wildcard'] === true) !== wildcard) return 'a wrong wildcard member';
@@ -187,7 +187,7 @@ function wrongAuthorization(
 function wrongChallenge(body: JsonObject, facts: RequestFacts, shelf: Shelf): string | undefined {
   const record = shelf.get('authorization', facts.ids[0]!)!;
   const status = shownStatus(record, facts.ids[1] as ChallengeType);
-  if (body['token'] !== authorizationMade(record).token) return 'another token';
+  if (body['token'] !== authorizationSpec(record).token) return 'another token';
   return body['status'] === status ? undefined : `${body['status']} instead of ${status}`;
 }
 
@@ -198,7 +198,7 @@ function shownStatus(record: Record, type: ChallengeType): string {
 }
 
 function wrongCertificate({ body }: WebResponse, serial: string, shelf: Shelf): string | undefined {
-  const { der } = certificateMade(shelf.get('certificate', serial)!);
+  const { der } = certificateSpec(shelf.get('certificate', serial)!);
   const pem = typeof body === 'string' ? body.replaceAll('\n', '') : '';
   return pem.startsWith(`-----BEGIN CERTIFICATE-----${der}-----END`) ? undefined : 'another leaf';
 }
@@ -208,7 +208,7 @@ function wrongList(body: JsonObject, facts: RequestFacts, shelf: Shelf): string 
   const ids = (body['orders'] as readonly string[]).map(idOf);
   const odd = ids.find((id) => {
     const order = shelf.get('order', id);
-    return order === undefined || orderMade(order).account !== facts.account;
+    return order === undefined || orderSpec(order).account !== facts.account;
   });
   return odd && `order ${odd}, which is not the account's`;
 }
@@ -225,10 +225,10 @@ function wrongWindow(
     readonly end: string;
   };
   const record = shelf.get('certificate', serialOfRenewal(facts.ids[0]!)!)!;
-  const { notBeforeMs, notAfterMs } = certificateMade(record);
+  const { notBeforeMs, notAfterMs } = certificateSpec(record);
   if (start >= end) return `a window from ${start} to ${end}`;
   const recall = recallOf(record);
-  if (rung(record, 'status') === 'revoked' || recall !== undefined) {
+  if (storedStatus(record, 'status') === 'revoked' || recall !== undefined) {
     const why = recall?.explanationUrl ?? POLICY.renewalExplanationUrl;
     if (body['explanationURL'] !== why) return `${body['explanationURL']} to explain it`;
     return end <= formatTime(nowMs) ? undefined : 'a window to come for what has no future';

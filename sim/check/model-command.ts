@@ -4,15 +4,15 @@
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { CaCommand } from '../../core/contract/input.ts';
+import { sameJson } from '../../core/crdt/canonical.ts';
+import { valueOf } from '../../core/crdt/lattice.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { registerMember, rung } from '../../core/object/records.ts';
-import { sameJson } from '../../core/record/canonical.ts';
-import { valueOf } from '../../core/record/lattice.ts';
-import type { Record } from '../../core/record/record.ts';
+import { registerMember, storedStatus } from '../../core/object/records.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
 import { aboutOf } from '../actor/operator-acts.ts';
 import { accountStatusOf } from './model.ts';
-import type { NodeShelf } from './model-shelf.ts';
+import type { NodeShelf } from './model-store.ts';
 
 /** The status after a command, and the one that says it is still to be done. */
 const STATUS = {
@@ -50,7 +50,9 @@ export function wrongCommandAnswer(
   const before = shelf.lookingBack(() => aboutOf(shelf, command));
   const { done, open } = STATUS[command.kind];
   const statusOf = (record: Record): string => {
-    return command.kind === 'deactivate' ? accountStatusOf(shelf, record) : rung(record, 'status');
+    return command.kind === 'deactivate'
+      ? accountStatusOf(shelf, record)
+      : storedStatus(record, 'status');
   };
   const isOff = command.kind === 'revoke' && isRecalledNoMore(command, before ?? now, shelf);
   if (isOff) return body['changed'] === false ? undefined : 'revoked for a recall that is off';
@@ -64,7 +66,7 @@ export function wrongCommandAnswer(
       ? isConfigured
       : statusOf(before) === open || (isCompromise && !before.fields['compromise']);
   if (body['changed'] !== wasOpen && (isNew || body['changed'] === true)) {
-    return `changed is ${body['changed']}, and it was ${before && rung(before, 'status')}`;
+    return `changed is ${body['changed']}, and it was ${before && storedStatus(before, 'status')}`;
   }
   if (command.kind !== 'revoke') return undefined;
   const isCompromised = now.fields['compromise'] !== undefined;

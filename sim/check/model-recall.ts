@@ -2,13 +2,13 @@
 // that is still good has the recall from then on, or has it no more.
 // Invariant and never here: see model-command.ts.
 
-import { recallOf, replacedMsOf } from '../../core/acme/recall.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { RecallCommand } from '../../core/contract/input.ts';
-import { certificateMade, rung } from '../../core/object/records.ts';
-import type { Record } from '../../core/record/record.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import { certificateSpec, storedStatus } from '../../core/object/records.ts';
+import { recallOf, replacedMsOf } from '../../core/revocation/recall.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
-import type { NodeShelf } from './model-shelf.ts';
+import type { NodeShelf } from './model-store.ts';
 
 /** What is wrong with an answer; undefined when nothing is. */
 export function wrongRecallAnswer(
@@ -38,8 +38,9 @@ export function wrongRecallAnswer(
 
 /** There is something left to renew, or to revoke. */
 function isCurrent(record: Record, nowMs: number): boolean {
-  if (record.fields['made'] === undefined || rung(record, 'status') === 'revoked') return false;
-  return certificateMade(record).notAfterMs > nowMs;
+  if (record.fields['made'] === undefined || storedStatus(record, 'status') === 'revoked')
+    return false;
+  return certificateSpec(record).notAfterMs > nowMs;
 }
 
 function nameOf(command: RecallCommand): string {

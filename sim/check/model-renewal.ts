@@ -1,12 +1,12 @@
 // What a correct CA answers where certificates are renewed without being asked, written from RFC 8739.
 // Invariant and never here: see model.ts.
 
+import { sameJson } from '../../core/crdt/canonical.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import { fromBase64 } from '../../core/lib/bytes.ts';
 import type { Json, JsonObject } from '../../core/lib/json.ts';
 import { CLOCK_GRACE_MS, parseTime } from '../../core/lib/time.ts';
-import { certificateMade, orderMade, rung } from '../../core/object/records.ts';
-import { sameJson } from '../../core/record/canonical.ts';
-import type { Record } from '../../core/record/record.ts';
+import { certificateSpec, orderSpec, storedStatus } from '../../core/object/records.ts';
 import type { RequestFacts } from '../actor/exchange-facts.ts';
 import { serialIn } from '../actor/serial-number.ts';
 import { POLICY } from '../world/build.ts';
@@ -30,8 +30,9 @@ export function isRenewable(wish: Json | undefined, nowMs: number): boolean {
 /** A look at an order, or its end (§3.1.2). */
 export function cancellation({ payload }: RequestFacts, order: Record): StatusText {
   if (payload === undefined) return '200';
-  if (orderMade(order).autoRenewal === undefined) return '400 malformed';
-  const isOpen = rung(order, 'status') === 'valid' && order.fields['canceled'] === undefined;
+  if (orderSpec(order).autoRenewal === undefined) return '400 malformed';
+  const isOpen =
+    storedStatus(order, 'status') === 'valid' && order.fields['canceled'] === undefined;
   return isOpen ? '200' : '400 autoRenewalCancellationInvalid';
 }
 
@@ -42,7 +43,7 @@ export function subscription(
   isGone: boolean,
   nowMs: number,
 ): readonly StatusText[] {
-  const made = order && orderMade(order);
+  const made = order && orderSpec(order);
   if (order === undefined || made?.autoRenewal === undefined) return ['404 malformed'];
   const isClosed = !made.autoRenewal.allowsGet && account !== made.account;
   const isSigned = nonce !== undefined;
@@ -50,7 +51,7 @@ export function subscription(
   if (order.fields['canceled'] !== undefined) return ['403 autoRenewalCanceled'];
   if (made.autoRenewal.endMs <= nowMs) return ['403 autoRenewalExpired'];
   if (isClosed) return ['405 malformed'];
-  if (rung(order, 'status') !== 'valid') return ['403 orderNotReady'];
+  if (storedStatus(order, 'status') !== 'valid') return ['403 orderNotReady'];
   if (isGone) return ['403 autoRenewalCanceled'];
   // The CA can have refused the next one: for CAA, a key that was reported, or a name that was closed.
   return [
@@ -65,7 +66,7 @@ export function subscription(
 
 /** What an order shows of it. */
 export function wrongRenewal(body: JsonObject, order: Record, status: string): string | undefined {
-  const { autoRenewal } = orderMade(order);
+  const { autoRenewal } = orderSpec(order);
   const isShown = body['auto-renewal'] !== undefined;
   if (isShown !== (autoRenewal !== undefined)) return 'auto-renewal that was not ordered, or none';
   const hasPlace = body['star-certificate'] !== undefined;
@@ -91,9 +92,9 @@ export function wrongCurrent(
   const der = fromBase64(body.split('-----')[2]?.replaceAll('\n', '') ?? '');
   const record = shelf.get('certificate', (der && serialIn(der)) ?? '');
   if (record?.fields['made'] === undefined) return 'a certificate that is not there';
-  const { renewalOf, order, notBeforeMs, notAfterMs } = certificateMade(record);
+  const { renewalOf, order, notBeforeMs, notAfterMs } = certificateSpec(record);
   if (renewalOf !== id) return 'a certificate of another order';
-  if (rung(record, 'status') === 'revoked') return 'a certificate that was revoked';
+  if (storedStatus(record, 'status') === 'revoked') return 'a certificate that was revoked';
   const isFirst = order === id || order.startsWith(`${id}.0.`);
   if (notBeforeMs > nowMs && !isFirst) return 'a certificate that has yet to begin';
   return notAfterMs > nowMs ? undefined : 'a certificate that is over';

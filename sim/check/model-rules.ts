@@ -4,9 +4,9 @@
 
 import { type Identifier, identifierKey } from '../../core/contract/identifier.ts';
 import type { Rules } from '../../core/contract/rules.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { authorizationMade, orderMade, registerMember } from '../../core/object/records.ts';
-import type { Record } from '../../core/record/record.ts';
+import { authorizationSpec, orderSpec, registerMember } from '../../core/object/records.ts';
 import { KEYED } from '../world/profiles.ts';
 import type { Shelf, StatusText } from './model.ts';
 
@@ -61,7 +61,7 @@ export function mayOrder(
 
 /** Whether an order has a name that its account may no longer order. */
 export function isClosedNow(shelf: Pick<Shelf, 'policy' | 'get'>, order: Record): boolean {
-  const { account, identifiers } = orderMade(order);
+  const { account, identifiers } = orderSpec(order);
   return identifiers.some((name) => !mayOrder(shelf, account, name));
 }
 
@@ -72,12 +72,12 @@ export function crowded({ policy }: Shelf): readonly StatusText[] {
 
 /** A profile can be for some kinds of keys. */
 export function isWantedKey(order: Record, keyType: string = 'ec:P-256'): boolean {
-  return orderMade(order).terms?.keyTypes?.includes(keyType) !== false;
+  return orderSpec(order).terms?.keyTypes?.includes(keyType) !== false;
 }
 
 /** RFC 8555 §7.1.4, RFC 9444 §4.1. */
 export function speaksFor(authorization: Record, name: Identifier): boolean {
-  const { identifier, wildcard, subdomains } = authorizationMade(authorization);
+  const { identifier, wildcard, subdomains } = authorizationSpec(authorization);
   const value = wildcard ? `*.${identifier.value}` : identifier.value;
   const isWide = subdomains === true && name.type === 'dns' && !name.value.startsWith('*.');
   if (isWide) return isWithin(name.value, identifier.value);

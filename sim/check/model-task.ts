@@ -2,13 +2,13 @@
 // stands there, and what it shows is what stands there.
 // Invariant and never here: see model-command.ts.
 
-import { caFileIn } from '../../core/acme/ca-files.ts';
+import { caFileIn } from '../../core/ca/files.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { JsonObject } from '../../core/lib/json.ts';
-import { certificateMade, rung } from '../../core/object/records.ts';
+import { certificateSpec, storedStatus } from '../../core/object/records.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
 import type { TaskCommand } from '../actor/server-tasks.ts';
-import type { NodeShelf } from './model-shelf.ts';
+import type { NodeShelf } from './model-store.ts';
 
 /** What is wrong with an answer; undefined when nothing is. */
 export function wrongTaskAnswer(
@@ -38,7 +38,7 @@ const STANDS: { readonly [kind: string]: Stands } = {
   },
   'own-certificate': ({ certificate }: TaskOf<'own-certificate'>, _, shelf) => {
     const record = shelf.get('certificate', certificate.serial);
-    return record !== undefined && certificateMade(record).der === certificate.der;
+    return record !== undefined && certificateSpec(record).der === certificate.der;
   },
   'add-ca-file': ({ pem }: TaskOf<'add-ca-file'>, { file }, shelf) => {
     const record = shelf.get('ca-file', String(file));
@@ -49,7 +49,9 @@ const STANDS: { readonly [kind: string]: Stands } = {
       const record = shelf.get('operator', String(id));
       // The list is as old as its load, and he can have been disabled or deleted since.
       if (record?.fields['deleted'] !== undefined) return true;
-      return record !== undefined && (status === 'active' || rung(record, 'status') === status);
+      return (
+        record !== undefined && (status === 'active' || storedStatus(record, 'status') === status)
+      );
     });
   },
 };

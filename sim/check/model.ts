@@ -4,27 +4,27 @@
 // Invariant: for one request and one state the set of right outcomes is fixed. Never here: nonces
 // (nonce-single-use.ts), bodies (model-body.ts), where records come from.
 
-import { SERVER } from '../../core/acme/own-certificate.ts';
+import { SERVER } from '../../core/ca/own-certificate.ts';
 import { type Identifier, identifierKey, sortIdentifiers } from '../../core/contract/identifier.ts';
 import type { Policy } from '../../core/contract/policy.ts';
 import { CHALLENGE_TYPES } from '../../core/contract/validation.ts';
+import { sameJson } from '../../core/crdt/canonical.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import { fromBase64Url, fromUtf8, toBase64 } from '../../core/lib/bytes.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { CLOCK_GRACE_MS, parseTime } from '../../core/lib/time.ts';
 import { agreedFingerprint, entriesOf, REMOVED } from '../../core/object/eab-listing.ts';
 import {
   accountKey,
-  authorizationMade,
+  activeChallenge,
+  authorizationSpec,
   authorizationStatus,
-  certificateMade,
+  certificateSpec,
   challengeStatus,
-  challengeUnderWay,
-  orderMade,
+  orderSpec,
   registerMember,
-  rung,
+  storedStatus,
 } from '../../core/object/records.ts';
-import { sameJson } from '../../core/record/canonical.ts';
-import type { Record } from '../../core/record/record.ts';
 import type { Bend, Inner, RequestFacts } from '../actor/exchange-facts.ts';
 import { serialIn, serialOfRenewal } from '../actor/serial-number.ts';
 import { POLICY } from '../world/build.ts';
@@ -112,7 +112,7 @@ const RULES: { readonly [route: string]: Rule } = {
   order: (facts, shelf) => owned(facts, shelf, 'order', (order) => [cancellation(facts, order)]),
   'star-certificate': (facts, shelf, nowMs) => {
     const order = shelf.get('order', facts.ids[0]!);
-    const holder = order && shelf.get('account', orderMade(order).account);
+    const holder = order && shelf.get('account', orderSpec(order).account);
     const isGone = holder !== undefined && accountStatusOf(shelf, holder) !== 'valid';
     const right = subscription(facts, order, isGone, nowMs);
     // A name can have been closed meanwhile; the certificate that is there may still be had.
@@ -175,7 +175,7 @@ function registration(
 /** §7.3.4: an external account key is good for one account, unless it is one for all. */
 function binding(kid: string, isForged: boolean, shelf: Shelf): readonly StatusText[] {
   const record = shelf.get('eab', kid);
-  const isWithdrawn = record !== undefined && rung(record, 'status') === 'revoked';
+  const isWithdrawn = record !== undefined && storedStatus(record, 'status') === 'revoked';
   const isKnown = POLICY.eabKeys.has(kid) || record?.fields['secret'] !== undefined;
   // Clients have the original secrets, so a key whose secret has changed in any file is of no use.
   const isChanged = String(shelf.policy.eabKeys.get(kid)) !== String(POLICY.eabKeys.get(kid));
@@ -198,7 +198,7 @@ export function accountStatusOf(shelf: Pick<Shelf, 'get'>, account: Record): str
   const isShared = registerMember(account, 'eab', 'isShared') === true;
   const key = kid === undefined || isShared ? undefined : shelf.get('eab', String(kid));
   const user = key && registerMember(key, 'used', 'account');
-  return user === undefined || user === account.id ? rung(account, 'status') : 'revoked';
+  return user === undefined || user === account.id ? storedStatus(account, 'status') : 'revoked';
 }
 
 /** RFC 9773 §5: one certificate is replaced by one order, of its account, for one of its names. */
@@ -229,7 +229,7 @@ function replacing(
   const replaces = payload?.['replaces'];
   if (replaces === undefined) return ['201'];
   const record = renewed(shelf, String(replaces));
-  const made = record && certificateMade(record);
+  const made = record && certificateSpec(record);
   const held = new Set(made?.identifiers.map(identifierKey));
   const isShared = sortIdentifiers(names).some((name) => held.has(identifierKey(name)));
   if (made?.account !== account || !isShared) return ['400 malformed'];
@@ -250,8 +250,8 @@ function isAdmitted(shelf: Shelf, account: string): boolean {
 /** §7.4: a certificate ends when it was asked to, or there is none. */
 function isPeriod(notAfter: Json | undefined, nowMs: number): boolean {
   const endMs = parseTime(String(notAfter));
-  const mostMs = nowMs + POLICY.cas[0].validityMs + CLOCK_GRACE_MS;
-  return endMs === undefined || (endMs > nowMs && endMs <= mostMs);
+  const maxMs = nowMs + POLICY.cas[0].validityMs + CLOCK_GRACE_MS;
+  return endMs === undefined || (endMs > nowMs && endMs <= maxMs);
 }
 
 /** The certificate that a renewal identifier names. */
@@ -274,9 +274,9 @@ function owned(
 }
 
 const MADE = {
-  order: orderMade,
-  authorization: authorizationMade,
-  certificate: certificateMade,
+  order: orderSpec,
+  authorization: authorizationSpec,
+  certificate: certificateSpec,
 } as const;
 
 /** §7.4: only an order that is ready takes a CSR, and only one. */
@@ -299,7 +299,7 @@ function finalization(
 
 /** dns-persist-01, §4.1: an order that renews itself ends before the records that prove its names. */
 function isLasting(shelf: Shelf, order: Record): boolean {
-  const { authorizations, autoRenewal } = orderMade(order);
+  const { authorizations, autoRenewal } = orderSpec(order);
   return authorizations.every((id) => {
     const proof = shelf.get('authorization', id);
     const untilMs = proof && registerMember(proof, 'validated', 'untilMs');
@@ -313,7 +313,7 @@ export function isCertifiable(inner: Inner | undefined, order: Record, shelf: Sh
   if (names === undefined || key === undefined) return false;
   const { thumbprint } = key;
   const holders = shelf.accountsOf(thumbprint).map((id) => shelf.get('account', id)!);
-  const wanted = orderMade(order).identifiers.map(identifierKey);
+  const wanted = orderSpec(order).identifiers.map(identifierKey);
   const isAccountKey = holders.some((holder) => accountKey(holder).thumbprint === thumbprint);
   if (!isWantedKey(order, key.keyType)) return false;
   if (isAccountKey || !isAttested(order, key.spkiHash, shelf)) return false;
@@ -322,7 +322,7 @@ export function isCertifiable(inner: Inner | undefined, order: Record, shelf: Sh
 
 /** Whether the device that an order names has vouched for this key, as far as that can still be seen. */
 function isAttested(order: Record, spkiHash: string, shelf: Shelf): boolean {
-  return orderMade(order).authorizations.every((id) => {
+  return orderSpec(order).authorizations.every((id) => {
     const proof = shelf.get('authorization', id);
     const isDevice = proof?.fields['device-attest-01'] === 'valid';
     return !isDevice || registerMember(proof, 'validated', 'spkiHash') === spkiHash;
@@ -336,12 +336,12 @@ function challenge(
   record: Record,
   nowMs: number,
 ): readonly StatusText[] {
-  const type = authorizationMade(record).challenges.find((one) => one === facts.ids[1]);
+  const type = authorizationSpec(record).challenges.find((one) => one === facts.ids[1]);
   if (type === undefined) return ['404 malformed'];
   if (facts.payload === undefined) return ['200'];
   const status = authorizationStatus(record, nowMs);
   if (status === 'valid' || challengeStatus(record, type) !== 'pending') return ['200'];
-  const isFree = status === 'pending' && challengeUnderWay(record) === undefined;
+  const isFree = status === 'pending' && activeChallenge(record) === undefined;
   if (!isFree) return ['400 malformed'];
   const isSwitchedOff = CHALLENGE_TYPES.some(
     (one) => one === type && !policy.challengeTypes.includes(one),
@@ -357,7 +357,7 @@ function revocation(
 ): readonly StatusText[] {
   const record = certificateOf(shelf, String(payload?.['certificate']));
   if (record === undefined) return ['404 malformed'];
-  const made = certificateMade(record);
+  const made = certificateSpec(record);
   const isOwner = account === made.account;
   // No account ordered the CA's own certificates, so none may revoke them.
   const isOrdered = made.account !== SERVER && made.identifiers.length > 0;
@@ -367,7 +367,7 @@ function revocation(
     made.identifiers.every((name) => holds(shelf, account, name, nowMs));
   const mayRevoke = account === undefined ? spkiHash === made.spkiHash : isOwner || holdsAll;
   if (!mayRevoke) return ['403 unauthorized'];
-  if (rung(record, 'status') !== 'revoked') return ['200'];
+  if (storedStatus(record, 'status') !== 'revoked') return ['200'];
   // That the key is compromised (1) can be found out later, by who has it.
   const isCompromise = payload?.['reason'] === 1 && (account === undefined || isOwner);
   const isNews = isCompromise && record.fields['compromise'] === undefined;
@@ -378,7 +378,7 @@ function certificateOf(shelf: Shelf, text: string): Record | undefined {
   const der = fromBase64Url(text);
   const serial = der && serialIn(der);
   const record = serial === undefined ? undefined : shelf.get('certificate', serial);
-  return record && certificateMade(record).der === toBase64(der!) ? record : undefined;
+  return record && certificateSpec(record).der === toBase64(der!) ? record : undefined;
 }
 
 /** §7.3.5: the new key must be nobody's. */

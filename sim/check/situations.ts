@@ -1,8 +1,8 @@
 // Which situations worth reaching has this run reached? It judges nothing: it counts what marks.ts
 // names as far as observations show it, for the swarm to see that its faults do something.
 
-import { rung } from '../../core/object/records.ts';
-import type { Record } from '../../core/record/record.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import { storedStatus } from '../../core/object/records.ts';
 import { bodyOf, problemOf } from '../actor/exchange-facts.ts';
 import type { Observation } from '../world/observation.ts';
 import type { Checker } from './checker.ts';
@@ -82,7 +82,7 @@ function seeStep(
 }
 
 function seeRecord(record: Record, count: (name: MarkName) => void): void {
-  const name = STATUS_MARKS[`${record.kind}/${rung(record, 'status')}`];
+  const name = STATUS_MARKS[`${record.kind}/${storedStatus(record, 'status')}`];
   if (name !== undefined) count(name);
 }
 

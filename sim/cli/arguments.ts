@@ -26,7 +26,7 @@ const VALUED = {
   capsule: 'FILE',
 } as const;
 /** More threads than any machine has cores only cost memory. */
-const MOST_JOBS = 256;
+const MAX_JOBS = 256;
 const BARE = [
   'check',
   'trace',
@@ -147,7 +147,7 @@ function refuseNumbers(values: { readonly [name in Valued]?: string }): string |
     if (!isGood) return `--${name} must be a whole number, not ${text}`;
   }
   const jobs = jobsOf(values);
-  if (jobs < 1 || jobs > MOST_JOBS) return `--jobs must be from 1 to ${MOST_JOBS}, not ${jobs}`;
+  if (jobs < 1 || jobs > MAX_JOBS) return `--jobs must be from 1 to ${MAX_JOBS}, not ${jobs}`;
   return undefined;
 }
 

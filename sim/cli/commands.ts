@@ -1,10 +1,10 @@
 // Which command a set of arguments asks for. Invariant: one table; the first match counts.
 
 import type { Arguments } from './arguments.ts';
-import { runCapsule } from './capsule.ts';
 import { runExhaustive } from './exhaustive.ts';
 import { runMutants } from './mutants.ts';
 import { runOne } from './one.ts';
+import { runCapsule } from './recording.ts';
 import { replay } from './replay.ts';
 import type { Command } from './session.ts';
 import { shrinkSeed } from './shrink.ts';

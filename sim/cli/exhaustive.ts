@@ -8,7 +8,7 @@ import { inOrder } from './jobs.ts';
 import type { Command } from './session.ts';
 
 /** A world that is bigger than this is not small. */
-const MOST_STATES = 3_000_000;
+const MAX_STATES = 3_000_000;
 const USAGE_CODE = 1;
 
 export const runExhaustive: Command = async (session) => {
@@ -23,7 +23,7 @@ export const runExhaustive: Command = async (session) => {
   let code = 0;
   let total = 0;
   const startMs = performance.now();
-  const tasks = chosen.map(({ name }) => ({ name, mostStates: MOST_STATES }));
+  const tasks = chosen.map(({ name }) => ({ name, maxStates: MAX_STATES }));
   let done = 0;
   session.progress(`0/${chosen.length} small worlds`);
   for await (const explored of inOrder(jobsOf(values), 'smallWorld', tasks)) {

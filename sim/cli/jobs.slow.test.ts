@@ -67,15 +67,15 @@ test('a seed that fails on a thread is reported with the command that repeats it
 test('seeded defects and small worlds come to the same on several threads', async () => {
   const defects = MUTANTS.slice(0, 1).map(({ name }) => ({ name, ranges: [1], most: 1 }));
   assert.equal(await all(2, 'defect', defects), await all(1, 'defect', defects));
-  const worlds = SMALL_WORLDS.slice(0, 3).map(({ name }) => ({ name, mostStates: 200 }));
+  const worlds = SMALL_WORLDS.slice(0, 3).map(({ name }) => ({ name, maxStates: 200 }));
   const explored = await all(1, 'smallWorld', worlds);
   assert.is(explored.length, worlds.length);
   assert.equal(await all(2, 'smallWorld', worlds), explored);
 });
 
 test('an error on a thread is thrown when its turn has come', async () => {
-  const known = { name: SMALL_WORLDS[0]!.name, mostStates: 2000 };
-  const tasks = [known, { name: 'unknown', mostStates: 1 }, known];
+  const known = { name: SMALL_WORLDS[0]!.name, maxStates: 2000 };
+  const tasks = [known, { name: 'unknown', maxStates: 1 }, known];
   const outcomes = inOrder(2, 'smallWorld', tasks);
   assert.is((await outcomes.next()).value?.broken, undefined);
   const error = await outcomes.next().then(

@@ -7,7 +7,7 @@ import { Worker } from 'node:worker_threads';
 import { perform, type Task, type Work, type WorkResult } from './work.ts';
 
 /** Tasks for each thread that may be done before their turn, while a long one goes on. */
-const MOST_AHEAD = 16;
+const MAX_AHEAD = 16;
 
 // The path of the compiled module, which stands beside this one.
 const THREAD = new URL('./job-thread.js', import.meta.url);
@@ -30,7 +30,7 @@ export async function* inOrder<K extends keyof Work>(
       // An error is thrown when its turn has come, and is no surprise before.
       outcome.catch(() => {});
       waiting.push(outcome);
-      if (waiting.length === jobs * MOST_AHEAD) yield await waiting.shift()!;
+      if (waiting.length === jobs * MAX_AHEAD) yield await waiting.shift()!;
     }
     while (waiting.length > 0) yield await waiting.shift()!;
   } finally {

@@ -2,11 +2,11 @@
 // caught it and after how many seeds. Invariant: a defect that survives, or takes more seeds than
 // stated beside it, is a failure.
 
-import { CHECKERS } from '../cast.ts';
 import { EXIT_CODES } from '../check/verdict.ts';
 import { MUTANTS } from '../mutants/all.ts';
 import type { Mutant } from '../mutants/mutant.ts';
 import type { Proof } from '../mutants/prove.ts';
+import { CHECKERS } from '../registry.ts';
 import { jobsOf } from './arguments.ts';
 import { inOrder } from './jobs.ts';
 import type { Command, Session } from './session.ts';

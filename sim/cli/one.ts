@@ -2,20 +2,20 @@
 // Invariant: the first line names the seed and every option; the last ones counts, time, hash and
 // verdict.
 
-import { defaultPlan } from '../cast.ts';
 import type { Violation } from '../check/checker.ts';
 import { EXIT_CODES, type Result } from '../check/verdict.ts';
 import { SECOND } from '../lib/clock.ts';
 import { optionsText } from '../plan/options.ts';
 import type { Plan } from '../plan/plan.ts';
 import { describeDecision } from '../plan/text.ts';
-import { type Cast, run } from '../run.ts';
+import { defaultPlan } from '../registry.ts';
+import { run, type Setup } from '../run.ts';
 import { checkDeterminism } from '../trace/compare.ts';
 import { DiagramBuilder } from '../trace/diagram.ts';
 import { lineOf, TRACE_LEGEND, timeText } from '../trace/line.ts';
 import type { TraceSink } from '../trace/recorder.ts';
-import { CAST } from './cast.ts';
 import { writePage } from './page.ts';
+import { CAST } from './registry.ts';
 import type { Command, Session } from './session.ts';
 
 /** Exit code when two runs of one plan differ. */
@@ -39,7 +39,7 @@ export const runOne: Command = (session) => {
 export function tell(
   session: Session,
   plan: Plan,
-  execute: (cast: Cast) => Result = (cast) => run(plan, cast),
+  execute: (cast: Setup) => Result = (cast) => run(plan, cast),
 ): number {
   const { values, flags } = session.arguments;
   const startMs = performance.now();

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ACTORS, CHECKERS, defaultPlan } from '../cast.ts';
+import { ACTORS, CHECKERS, defaultPlan } from '../registry.ts';
 import { run } from '../run.ts';
 import { realCrypto } from './real-crypto.ts';
 

@@ -19,7 +19,7 @@ import { makeCsr } from '../../server/x509/make-csr.ts';
 import { encodeName } from '../../server/x509/name.ts';
 import { readToken, type SimCrypto, type SimKey } from '../lib/crypto.ts';
 
-/** PKCS#8 of an Ed25519 key up to its 32 octets (RFC 8410 §7). */
+/** PKCS#8 of an Ed25519 key up to its 32 bytes (RFC 8410 §7). */
 const PKCS8_HEAD = '302e020100300506032b657004220420';
 const ROOT_FROM_MS = 1_500_000_000_000;
 const ROOT_TO_MS = 4_000_000_000_000;

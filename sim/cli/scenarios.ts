@@ -5,8 +5,8 @@
 
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { ACTORS, CHECKERS } from '../cast.ts';
 import { EXIT_CODES } from '../check/verdict.ts';
+import { ACTORS, CHECKERS } from '../registry.ts';
 import { type Judged, judge } from '../scenario/run.ts';
 import { readScenario, ScenarioError, writeGolden } from '../scenario/scenario.ts';
 import { readArguments } from './arguments.ts';

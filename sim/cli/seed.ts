@@ -1,12 +1,12 @@
 // One seed of a swarm: its world is run, and what the swarm wants to know of it is plain data, which
 // crosses threads. Invariant: a function of the task.
 
-import { defaultPlan } from '../cast.ts';
 import { EXIT_CODES, type Result, type Verdict } from '../check/verdict.ts';
 import type { Options } from '../plan/options.ts';
+import { defaultPlan } from '../registry.ts';
 import { run } from '../run.ts';
-import { CAST } from './cast.ts';
 import { check, NOT_DETERMINISTIC } from './one.ts';
+import { CAST } from './registry.ts';
 
 export interface SeedTask {
   readonly seed: number;

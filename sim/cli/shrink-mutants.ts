@@ -9,7 +9,7 @@ import { inOrder } from './jobs.ts';
 import type { Command, Session } from './session.ts';
 
 /** Of the steps of the run it was made of, percent: the average over all defects. */
-const MOST_PERCENT = 20;
+const MAX_PERCENT = 20;
 const USAGE_CODE = 1;
 
 export const shrinkMutants: Command = async (session) => {
@@ -32,7 +32,7 @@ export const shrinkMutants: Command = async (session) => {
   }
   session.progress('');
   const average = percents.reduce((sum, each) => sum + each, 0) / Math.max(1, percents.length);
-  const isGood = percents.length === chosen.length && average <= MOST_PERCENT;
+  const isGood = percents.length === chosen.length && average <= MAX_PERCENT;
   session.print(
     `${percents.length} of ${chosen.length} runs shrunk, and their files break the same promises; ` +
       `on average to ${average.toFixed(1)} % of their steps`,

@@ -2,14 +2,14 @@
 // Invariant: what is written replays the same broken promise.
 
 import { writeFileSync } from 'node:fs';
-import { defaultPlan } from '../cast.ts';
 import { EXIT_CODES } from '../check/verdict.ts';
 import { optionsText } from '../plan/options.ts';
 import type { Plan } from '../plan/plan.ts';
+import { defaultPlan } from '../registry.ts';
 import { run } from '../run.ts';
 import { outcomeOf } from '../scenario/run.ts';
 import { type Attempt, shrink, shrunkScenario, shrunkText } from '../scenario/shrink.ts';
-import { CAST } from './cast.ts';
+import { CAST } from './registry.ts';
 import type { Command, Session } from './session.ts';
 
 const MAX_RUNS = 600;

@@ -2,9 +2,9 @@
 // command that replays it, and the situations that were never reached.
 // Invariant: the exit code is that of the first failure.
 
-import { REQUIRED_MARKS, REQUIRED_MARKS_SEEDS } from '../cast.ts';
 import { EXIT_CODES, VERDICTS } from '../check/verdict.ts';
 import { HOUR } from '../lib/clock.ts';
+import { REQUIRED_MARKS, REQUIRED_MARKS_SEEDS } from '../registry.ts';
 import { jobsOf, overridesText } from './arguments.ts';
 import { inOrder } from './jobs.ts';
 import type { SeedOutcome, SeedTask } from './seed.ts';

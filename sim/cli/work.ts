@@ -17,7 +17,7 @@ interface DefectTask {
 
 interface SmallWorldTask {
   readonly name: string;
-  readonly mostStates: number;
+  readonly maxStates: number;
 }
 
 export interface Work {
@@ -33,7 +33,7 @@ export const WORK: Work = {
     return ranges.map((from) => prove(named(MUTANTS, name), from, most));
   },
   smallestRun: ({ name }) => shrinkDefect(named(MUTANTS, name)),
-  smallWorld: ({ name, mostStates }) => named(EVERY_WORLD, name).explore(mostStates),
+  smallWorld: ({ name, maxStates }) => named(EVERY_WORLD, name).explore(maxStates),
 };
 
 /** Does one task of a kind. */

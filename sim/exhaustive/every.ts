@@ -8,7 +8,7 @@ import type { Explored } from './visit.ts';
 
 interface AnyWorld {
   readonly name: string;
-  readonly explore: (mostStates: number) => Explored;
+  readonly explore: (maxStates: number) => Explored;
 }
 
 export const EVERY_WORLD: readonly AnyWorld[] = [

@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { vectorOf } from '../../core/replica/replica.ts';
-import { EMPTY_VECTOR } from '../../core/replica/version-vector.ts';
+import { vectorOf } from '../../core/crdt/replica.ts';
+import { EMPTY_VECTOR } from '../../core/crdt/version-vector.ts';
 import { explore, type Small } from './exhaustive.ts';
 import { type Engine, SOUND } from './node.ts';
 import { SMALL_WORLDS } from './table.ts';
@@ -56,7 +56,7 @@ test('a missed tombstone that nobody reconciles is found', () => {
   const promise = brokenBy(
     {
       receive: (state, view, key, peer, page, expiredMs) => {
-        const floorless = { ...page, floor: EMPTY_VECTOR };
+        const floorless = { ...page, gcWatermark: EMPTY_VECTOR };
         return SOUND.receive(state, view, key, peer, floorless, expiredMs);
       },
     },

@@ -5,12 +5,12 @@
 // Invariant: the result is a function of the world and the engine.
 // Never here: what can happen (world.ts).
 
-import { sameJson } from '../../core/record/canonical.ts';
-import { leqFields } from '../../core/record/merge.ts';
-import { keyText } from '../../core/record/record.ts';
-import { isDeletable, isTombstone } from '../../core/record/schema.ts';
-import { vectorOf } from '../../core/replica/replica.ts';
-import { covers, sameVector } from '../../core/replica/version-vector.ts';
+import { sameJson } from '../../core/crdt/canonical.ts';
+import { leqFields } from '../../core/crdt/merge.ts';
+import { keyText } from '../../core/crdt/record.ts';
+import { vectorOf } from '../../core/crdt/replica.ts';
+import { isDeletable, isTombstone } from '../../core/crdt/schema.ts';
+import { covers, sameVector } from '../../core/crdt/version-vector.ts';
 import { type Engine, Nodes, type SmallNode, SOUND } from './node.ts';
 import { type Explored, visit } from './visit.ts';
 import {
@@ -38,9 +38,9 @@ const CLOSING_ROUNDS = 8;
 /** Pages of one exchange of a healed world. */
 const CLOSING_PAGES = 60;
 
-export function explore(small: Small, mostStates: number, engine: Engine = SOUND): Explored {
+export function explore(small: Small, maxStates: number, engine: Engine = SOUND): Explored {
   const search = new Search(small, engine);
-  return search.run(mostStates);
+  return search.run(maxStates);
 }
 
 class Search {
@@ -54,14 +54,14 @@ class Search {
     this.#nodes = new Nodes(engine, small.pageRecords);
   }
 
-  run(mostStates: number): Explored {
+  run(maxStates: number): Explored {
     const { nodes, writes, budget } = this.#small;
     const rules = {
       stepsOf: (world: SmallWorld) => actionsOf(this.#nodes, writes, world),
       textOf: worldText,
       judge: (action: Action) => this.#judge(action),
     };
-    return visit(firstWorld(this.#nodes, nodes, writes.length, budget), rules, mostStates);
+    return visit(firstWorld(this.#nodes, nodes, writes.length, budget), rules, maxStates);
   }
 
   /** The promise that a step breaks. */

@@ -24,7 +24,7 @@ const LAST_EPOCH = 99;
 
 export function exploreLog(
   small: SmallLog,
-  mostStates: number,
+  maxStates: number,
   engine: VoterEngine = SOUND_VOTER,
 ): Explored {
   const nodes = new Voters(engine);
@@ -48,7 +48,7 @@ export function exploreLog(
     textOf: logText,
     judge,
   };
-  return visit(firstLog(nodes, small), rules, mostStates);
+  return visit(firstLog(nodes, small), rules, maxStates);
 }
 
 /** What is on disk, in new processes that nothing is on its way to. */

@@ -4,16 +4,20 @@
 // Invariant: nodes are values; equal content has the same id, so a step already taken is looked up.
 // Never here: which steps are taken (world.ts).
 
-import { nextIncarnation } from '../../core/gossip/incarnation.ts';
-import type { Json } from '../../core/lib/json.ts';
-import { compareText } from '../../core/record/canonical.ts';
-import { leqFields } from '../../core/record/merge.ts';
-import { keyText, type Record, type RecordKey } from '../../core/record/record.ts';
-import { isDeletable, isTombstone } from '../../core/record/schema.ts';
-import { keyedHash } from '../../core/replica/digest.ts';
-import { changedFacts, replicaFrom } from '../../core/replica/facts.ts';
-import { askToJson, type Page, pageToJson, readAsk, readPage } from '../../core/replica/page.ts';
-import { askOf, receive } from '../../core/replica/receive.ts';
+import { compareText } from '../../core/crdt/canonical.ts';
+import {
+  type Delta,
+  decodeDelta,
+  decodeRequest,
+  encodeDelta,
+  encodeRequest,
+} from '../../core/crdt/delta.ts';
+import { keyedHash } from '../../core/crdt/digest.ts';
+import { leqFields } from '../../core/crdt/merge.ts';
+import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
+import { adoptOrphans } from '../../core/crdt/orphans.ts';
+import { receive, syncRequest } from '../../core/crdt/receive.ts';
+import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import {
   type Change,
   emptyReplica,
@@ -23,10 +27,12 @@ import {
   type ReplicaUpdate,
   reincarnate,
   write,
-} from '../../core/replica/replica.ts';
-import { serve } from '../../core/replica/serve.ts';
-import { settle } from '../../core/replica/settle.ts';
-import type { View } from '../../core/replica/view.ts';
+} from '../../core/crdt/replica.ts';
+import { isDeletable, isTombstone } from '../../core/crdt/schema.ts';
+import { serve } from '../../core/crdt/serve.ts';
+import type { View } from '../../core/crdt/view.ts';
+import { nextIncarnation } from '../../core/gossip/incarnation.ts';
+import type { Json } from '../../core/lib/json.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
 
 export interface SmallNode {
@@ -66,7 +72,7 @@ export interface Engine {
 export const SOUND: Engine = { serve, receive, write, reincarnate, purge };
 
 const HASH = keyedHash([1, 2, 3, 4], cheapCrypto().primitives.sha256);
-const OCTETS = 1_000_000;
+const BYTES = 1_000_000;
 /** Tombstones are purged as if this much time had passed. */
 const LATER_MS = 2 ** 47;
 const NOBODY = '-';
@@ -77,7 +83,7 @@ export class Nodes {
   readonly #nodes = new Map<string, SmallNode>();
   readonly #letters = new Map<string, Letter>();
   readonly #taken = new Map<number, Map<number, Taken>>();
-  readonly #pages = new WeakMap<Letter, Page>();
+  readonly #pages = new WeakMap<Letter, Delta>();
 
   constructor(engine: Engine, pageRecords: number) {
     this.#engine = engine;
@@ -92,7 +98,7 @@ export class Nodes {
   /** The process begins again, as its `start`-th, with what is durable. */
   restart(node: SmallNode, index: number, start: number): SmallNode {
     const facts = new Map<string, string>();
-    for (const [name, value] of changedFacts(undefined, node.replica)) facts.set(name, value!);
+    for (const [name, value] of changedMetadata(undefined, node.replica)) facts.set(name, value!);
     const replica = replicaFrom(facts, `b${index}-${start}`) as ReplicaState;
     const next = this.#engine.reincarnate(replica, nextIncarnation(replica));
     return this.#node(next, node.records);
@@ -110,22 +116,22 @@ export class Nodes {
   /** Makes own events of what no vector speaks for. */
   settle(node: SmallNode): Taken {
     if (node.replica.ahead.size === 0) return { node, events: [] };
-    return this.#after(node, settle(node.replica, viewOf(node), HASH, 1000));
+    return this.#after(node, adoptOrphans(node.replica, viewOf(node), HASH, 1000));
   }
 
   /** What `from` asks `to`. */
   ask(node: SmallNode, from: number, to: number): Letter {
-    return this.#letter('ask', from, to, askToJson(askOf(node.replica, `n${to}`)));
+    return this.#letter('ask', from, to, encodeRequest(syncRequest(node.replica, `n${to}`)));
   }
 
   /** What the node that an ask came to answers. */
   answer(node: SmallNode, { from, to, json }: Letter): Letter {
-    const limits = { records: this.#pageRecords, octets: OCTETS };
-    const page = this.#engine.serve(node.replica, viewOf(node), readAsk(json)!, limits);
-    return this.#letter('page', to, from, pageToJson(page));
+    const limits = { records: this.#pageRecords, bytes: BYTES };
+    const page = this.#engine.serve(node.replica, viewOf(node), decodeRequest(json)!, limits);
+    return this.#letter('page', to, from, encodeDelta(page));
   }
 
-  /** A page comes in, as `takePage` of the core takes one (core/gossip/exchange.ts). */
+  /** A page comes in, as `takePage` of the core takes one (core/gossip/session.ts). */
   take(node: SmallNode, letter: Letter): Taken {
     let known = this.#taken.get(node.id);
     if (known === undefined) this.#taken.set(node.id, (known = new Map()));
@@ -149,9 +155,9 @@ export class Nodes {
     return { ...taken, node: this.#node(healing, taken.node.records), wrong };
   }
 
-  #pageOf(letter: Letter): Page {
+  #pageOf(letter: Letter): Delta {
     let page = this.#pages.get(letter);
-    if (page === undefined) this.#pages.set(letter, (page = readPage(letter.json)!));
+    if (page === undefined) this.#pages.set(letter, (page = decodeDelta(letter.json)!));
     return page;
   }
 

@@ -1,10 +1,10 @@
 // The small worlds that are explored whole: each is about one way in which things can meet.
 // Invariant: names are unique sentences.
 
-import { first, last } from '../../core/record/lattice.ts';
-import type { Record } from '../../core/record/record.ts';
-import { isTombstone } from '../../core/record/schema.ts';
-import { deletion } from '../../core/replica/replica.ts';
+import { first, last } from '../../core/crdt/lattice.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import { deletion } from '../../core/crdt/replica.ts';
+import { isTombstone } from '../../core/crdt/schema.ts';
 import type { Small } from './exhaustive.ts';
 import type { Budget, SmallWrite } from './world.ts';
 

@@ -36,7 +36,7 @@ interface Visit {
 export function visit<World, S extends Step<World>>(
   first: World,
   { stepsOf, textOf, judge }: Rules<World, S>,
-  mostStates: number,
+  maxStates: number,
 ): Explored {
   const visited = new Set([textOf(first)]);
   let level: { readonly world: World; readonly visit: Visit }[] = [
@@ -60,7 +60,7 @@ export function visit<World, S extends Step<World>>(
         visited.add(key);
         next.push({ world: step.to, visit: reached });
       }
-      if (visited.size >= mostStates) {
+      if (visited.size >= maxStates) {
         return { states: visited.size, steps, depth: depth + 1, isWhole: false };
       }
     }

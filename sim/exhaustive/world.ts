@@ -3,9 +3,9 @@
 // Invariant: what an action leads to is a function of the world and the action. Never here: in
 // which order worlds are visited (exhaustive.ts), which worlds there are (table.ts).
 
-import { leqFields } from '../../core/record/merge.ts';
-import { keyText, type Record } from '../../core/record/record.ts';
-import { dotText } from '../../core/replica/version-vector.ts';
+import { leqFields } from '../../core/crdt/merge.ts';
+import { keyText, type Record } from '../../core/crdt/record.ts';
+import { dotText } from '../../core/crdt/version-vector.ts';
 import type { Letter, Nodes, SmallNode, Taken } from './node.ts';
 
 /** What remains to be done to a world: it ends when everything is zero. */

@@ -19,7 +19,7 @@ test('a signature is refused when message, key or signature is another', () => {
   for (let at = 0; at < signature.length; at++) {
     const bent = Uint8Array.from(signature);
     bent[at]! ^= 1;
-    assert.not.ok(primitives.verify(key.alg, key.jwk, 'message', bent), `octet ${at}`);
+    assert.not.ok(primitives.verify(key.alg, key.jwk, 'message', bent), `byte ${at}`);
   }
 });
 
@@ -39,7 +39,7 @@ test('a digest is the same for a text and its UTF-8', () => {
   );
 });
 
-test('twenty thousand like inputs have as many digests, also in half of their octets', () => {
+test('twenty thousand like inputs have as many digests, also in half of their bytes', () => {
   const seen = new Set<string>();
   const halves = new Set<string>();
   for (let i = 0; i < 20_000; i++) {
@@ -79,9 +79,9 @@ test('a CSR is read again, junk is not, and one request makes one certificate', 
   assert.is(issue({ ...request, csr: 'AAAA' }).ok, false);
 });
 
-function ones(octet: number): number {
+function ones(byte: number): number {
   let count = 0;
-  for (let rest = octet; rest > 0; rest >>= 1) count += rest & 1;
+  for (let rest = byte; rest > 0; rest >>= 1) count += rest & 1;
   return count;
 }
 

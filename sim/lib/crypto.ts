@@ -146,7 +146,7 @@ function unseal(key: Uint8Array, context: string, sealed: Uint8Array): Uint8Arra
 
 function masked(key: Uint8Array, tag: Uint8Array, content: Uint8Array): Uint8Array {
   const mask = keyedDigest(key, tag, SALT.mask);
-  return content.map((octet, i) => octet ^ mask[i % mask.length]! ^ ((i >> 5) & 0xff));
+  return content.map((byte, i) => byte ^ mask[i % mask.length]! ^ ((i >> 5) & 0xff));
 }
 
 function newKey(name: string): SimKey {
@@ -172,7 +172,7 @@ function factsOf(jwk: Jwk): KeyFacts {
   return { thumbprint, spkiHash: toBase64Url(digestOf(text, SALT.spki)), jwk };
 }
 
-/** 64 octets, as ES256 has them. */
+/** 64 bytes, as ES256 has them. */
 function signatureOf(x: string, message: string): Uint8Array {
   return stretch(keyedDigest(toUtf8(x), message, SALT.signature), 64);
 }
@@ -181,10 +181,10 @@ function issue(request: IssueRequest, validityMs: number): IssueResult {
   const reading = readPlain(fromBase64Url(request.csr) ?? new Uint8Array(0), 'names');
   if (!reading.ok) return { ok: false, problem: 'badCSR', detail: reading.reason };
   const { spkiHash } = reading.value as CsrFacts;
-  const octets = digestOf(`${request.order} ${request.csr}`, SALT.serial).slice(0, 16);
-  // An INTEGER has no octet too many at its beginning.
-  octets[0]! |= 1;
-  const serial = toHex(octets);
+  const bytes = digestOf(`${request.order} ${request.csr}`, SALT.serial).slice(0, 16);
+  // An INTEGER has no byte too many at its beginning.
+  bytes[0]! |= 1;
+  const serial = toHex(bytes);
   const { ca, order, identifiers, notBeforeMs, terms } = request;
   const notAfterMs = request.notAfterMs ?? notBeforeMs + (terms?.validityMs ?? validityMs);
   const leaf = { serial, spkiHash, ca, order, identifiers, notBeforeMs, notAfterMs, terms };
@@ -213,5 +213,5 @@ function stretch(tag: Uint8Array, length: number): Uint8Array {
 }
 
 function isEqual(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((octet, i) => octet === b[i]);
+  return a.length === b.length && a.every((byte, i) => byte === b[i]);
 }

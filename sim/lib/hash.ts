@@ -6,7 +6,7 @@
 import { toUtf8 } from '../../core/lib/bytes.ts';
 import type { Json } from '../../core/lib/json.ts';
 
-/** 32 octets; `salt` separates uses. */
+/** 32 bytes; `salt` separates uses. */
 export function digestOf(data: Uint8Array | string, salt: number): Uint8Array {
   const state = new Int32Array(4);
   state.set([salt ^ 0x243f6a88, salt + 0x13198a2e, ~salt ^ 0x03707344, salt ^ 0x299f31d0]);
@@ -114,7 +114,7 @@ export class RunningHash {
 
   bytes(value: Uint8Array): void {
     this.#word(value.length);
-    for (const octet of value) this.#word(octet);
+    for (const byte of value) this.#word(byte);
   }
 
   /** Members in the order they were made, which is the same in every run. */

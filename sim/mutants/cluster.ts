@@ -2,15 +2,15 @@
 // asking before a refusal, and letting go of what is old.
 // Invariant and never here: see mutant.ts.
 
-import { Cluster } from '../../core/cluster/cluster.ts';
-import { Leases } from '../../core/cluster/leases.ts';
 import type { EffectOf, Relayed } from '../../core/contract/effect.ts';
 import type { Loaded } from '../../core/contract/input.ts';
 import { LIMITS } from '../../core/contract/limits.ts';
-import { CatchUp } from '../../core/gossip/catch-up.ts';
-import { ClockVotes } from '../../core/gossip/sweep-clock.ts';
+import { Barrier } from '../../core/gossip/barrier.ts';
+import { ClockVotes } from '../../core/gossip/expiry-clock.ts';
+import { Gossip } from '../../core/gossip/gossip.ts';
+import { Leases } from '../../core/lease/leases.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { Transaction } from '../../core/step/transaction.ts';
+import { Transaction } from '../../core/runtime/transaction.ts';
 import { NonceBook } from '../../core/web/nonce.ts';
 import {
   AS_IT_IS,
@@ -59,7 +59,7 @@ export const CLUSTER: readonly Mutant[] = [
     seeds: 2,
     options: { ...OLDER, duplicatePpm: 100_000 },
     build: onEffect(() => (effect) => {
-      if (effect.kind !== 'tell') return [effect];
+      if (effect.kind !== 'reply') return [effect];
       const { verdicts, ...page } = effect.page as Members;
       if (!Array.isArray(verdicts)) return [effect];
       const lenient = verdicts.map((each) => {
@@ -142,7 +142,7 @@ export const CLUSTER: readonly Mutant[] = [
     options: PARTING,
     build: AS_IT_IS,
     patches: [
-      patch(Transaction, 'askMembers', (real) => {
+      patch(Transaction, 'syncBarrier', (real) => {
         return function (this: Transaction, before) {
           return real.call(this, before);
         };
@@ -208,7 +208,7 @@ export const CLUSTER: readonly Mutant[] = [
       ownershipTtlSecs: 10,
     },
     build: onInput((input) => {
-      if (input.kind !== 'asked' || input.push === null) return input;
+      if (input.kind !== 'sync-request' || input.push === null) return input;
       return { ...input, push: { ...(input.push as Members), base: [] } };
     }),
   },
@@ -220,11 +220,13 @@ export const CLUSTER: readonly Mutant[] = [
     options: { crashesPerHour: 600, faultSecs: 1 },
     basis: (sound) => ({
       ...sound,
-      createNode: (machine, stage) => {
-        const kept = [...machine.disk.facts.keys()].filter((name) => /^replica\/digest/.test(name));
+      createNode: (machine, env) => {
+        const kept = [...machine.disk.metadata.keys()].filter((name) =>
+          /^replica\/digest/.test(name),
+        );
         const facts = new Map(kept.map((name) => [name, null] as const));
-        if (machine.boot > 1) machine.disk.apply({ records: [], forget: [], facts });
-        return sound.createNode(machine, stage);
+        if (machine.boot > 1) machine.disk.apply({ records: [], forget: [], metadata: facts });
+        return sound.createNode(machine, env);
       },
     }),
     build: onStep(countsShort),
@@ -233,16 +235,16 @@ export const CLUSTER: readonly Mutant[] = [
 
 function wavesOfNobody(): readonly Patch[] {
   const key = { kind: 'catch-up', id: 'nobody' };
-  const entered = new WeakSet<CatchUp>();
+  const entered = new WeakSet<Barrier>();
   return [
-    patch(CatchUp, 'enter', () => {
-      return function (this: CatchUp) {
+    patch(Barrier, 'enter', () => {
+      return function (this: Barrier) {
         entered.add(this);
         return key;
       };
     }),
-    patch(CatchUp, 'takeEnded', () => {
-      return function (this: CatchUp) {
+    patch(Barrier, 'takeEnded', () => {
+      return function (this: Barrier) {
         return entered.delete(this) ? { key, asked: 'all', late: [] } : undefined;
       };
     }),
@@ -251,7 +253,7 @@ function wavesOfNobody(): readonly Patch[] {
 
 /** Only for requests whose signature has held: the account is known, the object is not. */
 function speaksForTheMaker(): () => void {
-  return patch(Transaction, 'askMembers', (real) => {
+  return patch(Transaction, 'syncBarrier', (real) => {
     return function (this: Transaction, before, circle) {
       if (!Object.hasOwn(this.memory.note ?? {}, 'key')) return real.call(this, before, circle);
       this.memory.journey &&= { isInstead: false };
@@ -264,8 +266,8 @@ function speaksForTheMaker(): () => void {
 function spendingOnlyHere(): readonly Patch[] {
   let isForMaker = false;
   return [
-    patch(Cluster, 'takesRequests', (real) => {
-      return function (this: Cluster, peer) {
+    patch(Gossip, 'takesRequests', (real) => {
+      return function (this: Gossip, peer) {
         isForMaker = real.call(this, peer);
         return isForMaker;
       };

@@ -3,18 +3,14 @@
 // Invariant and never here: see mutant.ts.
 
 import type { Effect } from '../../core/contract/effect.ts';
-import { meantBy } from '../../core/gossip/vocabulary.ts';
+import { HLC_ZERO, nextTimestamp, timestampMs, timestampNode } from '../../core/crdt/hlc.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import { joinVectors, type VersionVector, vectorToJson } from '../../core/crdt/version-vector.ts';
+import { meantBy } from '../../core/gossip/vector-codec.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Now } from '../../core/lib/time.ts';
-import { HLC_ZERO, nextStamp, stampMs, stampNode } from '../../core/record/hlc.ts';
-import type { Record } from '../../core/record/record.ts';
-import {
-  joinVectors,
-  type VersionVector,
-  vectorToJson,
-} from '../../core/replica/version-vector.ts';
-import { vectorOfDisk } from '../check/story.ts';
+import { vectorOfDisk } from '../check/explanation.ts';
 import { HOUR, MS } from '../lib/clock.ts';
 import type { DiskView } from '../world/observation.ts';
 import {
@@ -108,7 +104,7 @@ export const EXCHANGE: readonly Mutant[] = [
     what: 'every answer to a peer is thrown away',
     catchers: ['liveness: convergence', 'liveness: nodes'],
     seeds: 1,
-    build: onEffect(() => (effect) => (effect.kind === 'tell' ? [] : [effect])),
+    build: onEffect(() => (effect) => (effect.kind === 'reply' ? [] : [effect])),
   },
   {
     name: 'a peer is taken to have seen more than it has',
@@ -118,7 +114,7 @@ export const EXCHANGE: readonly Mutant[] = [
     // What is handed over arrives all the same, as far as it fits a page.
     options: { pageRecords: 2 },
     build: onInput((input, { machine }) => {
-      if (input.kind !== 'asked') return input;
+      if (input.kind !== 'sync-request') return input;
       const ask = input.ask as Members;
       return { ...input, ask: { ...ask, vector: joined(ask['vector']!, machine.disk) } };
     }),
@@ -216,14 +212,14 @@ function keepsFirst(record: Record, held: Record | undefined): Record {
 }
 
 function hourOf(register: Json): number {
-  return Math.floor(stampMs(String(membersOf(register)?.['at'])) / (HOUR / MS));
+  return Math.floor(timestampMs(String(membersOf(register)?.['at'])) / (HOUR / MS));
 }
 
 function clamped(record: Record, now: Now): Record {
   const fields = Object.entries(record.fields).map(([name, value]) => {
     const at = membersOf(value)?.['at'];
-    if (typeof at !== 'string' || stampMs(at) <= now.wallMs) return [name, value];
-    const [stamp] = nextStamp(HLC_ZERO, now.wallMs, stampNode(at));
+    if (typeof at !== 'string' || timestampMs(at) <= now.wallMs) return [name, value];
+    const [stamp] = nextTimestamp(HLC_ZERO, now.wallMs, timestampNode(at));
     return [name, { ...membersOf(value), at: stamp }];
   });
   return { ...record, fields: Object.fromEntries(fields) as Members };

@@ -1,11 +1,11 @@
 // Defects of guards: nobody notices them but who tries what he must not.
 // Invariant and never here: see mutant.ts.
 
-import { Disputes } from '../../core/gossip/disputes.ts';
+import { DeltaMerge } from '../../core/crdt/delta-merge.ts';
+import { isTombstone } from '../../core/crdt/schema.ts';
+import { Conflicts } from '../../core/gossip/conflicts.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { isTombstone } from '../../core/record/schema.ts';
-import { Merging } from '../../core/replica/merging.ts';
-import { type Draft, Transaction } from '../../core/step/transaction.ts';
+import { type Draft, Transaction } from '../../core/runtime/transaction.ts';
 import {
   AS_IT_IS,
   type Members,
@@ -92,9 +92,9 @@ export const GUARDS: readonly Mutant[] = [
     options: { ...ALONE, bindings: 1 },
     build: (sound) => ({
       ...sound,
-      createNode: (machine, stage) => {
+      createNode: (machine, env) => {
         machine.policy = { ...machine.policy, externalAccountRequired: false };
-        return sound.createNode(machine, stage);
+        return sound.createNode(machine, env);
       },
     }),
   },
@@ -146,7 +146,7 @@ export const GUARDS: readonly Mutant[] = [
     seeds: 10,
     options: { damagesPerHour: 600, faultSecs: 1 },
     build: AS_IT_IS,
-    patches: [patch(Disputes, 'mayReconcile', () => () => false)],
+    patches: [patch(Conflicts, 'mayReconcile', () => () => false)],
   },
   {
     name: 'a row that a peer has lost counts as deleted',
@@ -156,10 +156,10 @@ export const GUARDS: readonly Mutant[] = [
     options: { damagesPerHour: 900, operatorsPerHour: 3600, faultSecs: 1 },
     build: onEffect(() => (effect) => {
       if (effect.kind !== 'persist') return [effect];
-      const facts = [...effect.facts].filter(([name]) => !name.startsWith('manifest/'));
-      return [{ ...effect, facts: new Map(facts) }];
+      const facts = [...effect.metadata].filter(([name]) => !name.startsWith('manifest/'));
+      return [{ ...effect, metadata: new Map(facts) }];
     }),
-    patches: [patch(Merging, 'isBehind', () => () => true)],
+    patches: [patch(DeltaMerge, 'isBehind', () => () => true)],
   },
 ];
 

@@ -2,7 +2,7 @@
 // earlier state, or vanishes. Invariant and never here: see mutant.ts.
 
 import type { Effect } from '../../core/contract/effect.ts';
-import { keyText, type Record } from '../../core/record/record.ts';
+import { keyText, type Record } from '../../core/crdt/record.ts';
 import {
   type Damage,
   everyNth,
@@ -213,5 +213,5 @@ function recordsOf(effects: readonly Effect[]): readonly Record[] {
 }
 
 function persistOf(records: readonly Record[]): Persist {
-  return { kind: 'persist', records, forget: [], facts: new Map() };
+  return { kind: 'persist', records, forget: [], metadata: new Map() };
 }

@@ -2,11 +2,11 @@
 // Invariant and never here: see mutant.ts.
 
 import type { IssuedCertificate } from '../../core/contract/issuance.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import { fromBase64, fromUtf8, toBase64, toUtf8 } from '../../core/lib/bytes.ts';
-import type { Record } from '../../core/record/record.ts';
-import { originOf } from '../check/story.ts';
+import { originOf } from '../check/explanation.ts';
+import type { Build } from '../world/environment.ts';
 import type { Machine } from '../world/machine.ts';
-import type { Build } from '../world/stage.ts';
 import {
   type Damage,
   everyNth,
@@ -30,9 +30,9 @@ export const ISSUING: readonly Mutant[] = [
     options: { ...REISSUES, faultSecs: 8, ownershipTtlSecs: 10 },
     build: (sound) => ({
       ...sound,
-      createNode: (machine, stage) => {
-        const hasty = { ...stage.options, ownershipTtlSecs: 1 };
-        return sound.createNode(machine, Object.create(stage, { options: { value: hasty } }));
+      createNode: (machine, env) => {
+        const hasty = { ...env.options, ownershipTtlSecs: 1 };
+        return sound.createNode(machine, Object.create(env, { options: { value: hasty } }));
       },
     }),
   },
@@ -205,9 +205,9 @@ function ownMachines(
     const machines = new Map<number, Machine>();
     return {
       ...damage(sound, machines),
-      createNode: (machine, stage) => {
+      createNode: (machine, env) => {
         machines.set(machine.index, machine);
-        return sound.createNode(machine, stage);
+        return sound.createNode(machine, env);
       },
     };
   };
@@ -242,13 +242,13 @@ function listsShort(sound: Parameters<Damage>[0]): ReturnType<Damage> {
   let isWatched = false;
   return {
     ...sound,
-    createNode: (machine, stage) => {
+    createNode: (machine, env) => {
       if (!isWatched) {
         isWatched = true;
-        const build = stage.buildCrl.bind(stage);
-        stage.buildCrl = (builder, effect) => shortened(build(builder, effect), builder);
+        const build = env.buildCrl.bind(env);
+        env.buildCrl = (builder, effect) => shortened(build(builder, effect), builder);
       }
-      return sound.createNode(machine, stage);
+      return sound.createNode(machine, env);
     },
   };
 }

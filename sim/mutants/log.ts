@@ -90,7 +90,7 @@ export const LOG: readonly Mutant[] = [
   },
   {
     name: 'a node has another log signed than it has',
-    what: 'now and then one octet of the hash is different',
+    what: 'now and then one byte of the hash is different',
     catchers: ['log-consistency'],
     seeds: 2,
     options: OPTIONS,

@@ -2,11 +2,11 @@
 // which names events are numbered.
 // Invariant and never here: see mutant.ts.
 
-import { Contacts } from '../../core/gossip/contacts.ts';
+import { Bootstrap } from '../../core/gossip/bootstrap.ts';
 import { Membership } from '../../core/gossip/membership.ts';
+import type { Environment } from '../world/environment.ts';
 import type { Machine } from '../world/machine.ts';
 import { Rotation } from '../world/rotation.ts';
-import type { Stage } from '../world/stage.ts';
 import { AS_IT_IS, type Damage, type Mutant, onEffect, type Patch, patch } from './mutant.ts';
 
 export const MEMBERS: readonly Mutant[] = [
@@ -16,11 +16,11 @@ export const MEMBERS: readonly Mutant[] = [
     catchers: ['members'],
     seeds: 2,
     options: { nodes: 4, joins: 2 },
-    build: onEffect(({ stage }) => (effect) => {
+    build: onEffect(({ env }) => (effect) => {
       if (effect.kind !== 'members') return [effect];
-      const { nodes } = stage.options;
+      const { nodes } = env.options;
       const everybody = Array.from({ length: nodes }, (_, index) => {
-        const descriptor = { node: stage.idOf(index), url: `http://${stage.nodeName(index)}` };
+        const descriptor = { node: env.idOf(index), url: `http://${env.nodeName(index)}` };
         return { ...descriptor, kem: '', certificate: '', madeMs: 0 };
       });
       return [{ ...effect, members: everybody, removed: [] }];
@@ -104,16 +104,16 @@ export const MEMBERS: readonly Mutant[] = [
 ];
 
 function servesEarly(): readonly Patch[] {
-  const told = new WeakSet<Contacts>();
+  const told = new WeakSet<Bootstrap>();
   return [
-    patch(Contacts, 'brought', (real) => {
-      return function (this: Contacts, kinds) {
+    patch(Bootstrap, 'brought', (real) => {
+      return function (this: Bootstrap, kinds) {
         told.add(this);
         real.call(this, kinds);
       };
     }),
-    patch(Contacts, 'knowsEnough', (real) => {
-      return function (this: Contacts, ...facts) {
+    patch(Bootstrap, 'knowsEnough', (real) => {
+      return function (this: Bootstrap, ...facts) {
         return real.call(this, ...facts) || told.has(this);
       };
     }),
@@ -124,16 +124,16 @@ function servesEarly(): readonly Patch[] {
 function sharesNames(sound: Parameters<Damage>[0]): ReturnType<Damage> {
   return {
     ...sound,
-    createNode: (machine, stage) => {
-      const source = stage.nodeIndex(machine.id);
-      if (source === machine.index) return sound.createNode(machine, stage);
+    createNode: (machine, env) => {
+      const source = env.nodeIndex(machine.id);
+      if (source === machine.index) return sound.createNode(machine, env);
       const own = {
         boot: { value: 1 },
         index: { value: source },
         descriptor: { value: machine.descriptor },
       };
       const same = Object.create(machine, own) as Machine;
-      return sound.createNode(same, Object.create(stage) as Stage);
+      return sound.createNode(same, Object.create(env) as Environment);
     },
   };
 }

@@ -7,16 +7,16 @@
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { Input } from '../../core/contract/input.ts';
 import type { Primitives } from '../../core/contract/primitives.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { Record } from '../../core/record/record.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
 import type { Options } from '../plan/options.ts';
 import { createNode } from '../world/build.ts';
 import type { Disk } from '../world/disk.ts';
+import type { Build, Environment } from '../world/environment.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Changes } from '../world/observation.ts';
-import type { Build, Stage } from '../world/stage.ts';
 
 export interface Mutant {
   /** The defect as a sentence. */
@@ -49,7 +49,7 @@ export type Members = { readonly [member: string]: Json };
 /** Where a process runs. */
 export interface Place {
   readonly machine: Machine;
-  readonly stage: Stage;
+  readonly env: Environment;
 }
 
 /** Nothing is done to the build: the defect is all in patches. */
@@ -75,9 +75,9 @@ export function patch<C, K extends keyof C>(
 export function onStep(make: (step: Step, place: Place) => Step): Damage {
   return (sound) => ({
     ...sound,
-    createNode: (machine, stage) => {
-      const node = sound.createNode(machine, stage);
-      node.step = make(node.step.bind(node), { machine, stage });
+    createNode: (machine, env) => {
+      const node = sound.createNode(machine, env);
+      node.step = make(node.step.bind(node), { machine, env });
       return node;
     },
   });
@@ -115,10 +115,10 @@ export function onAnswer(edit: (response: WebResponse) => WebResponse): Damage {
 /** Replaces pages before they are sent. */
 export function onTell(edit: (page: Members, place: Place) => Members): Damage {
   return onEffect((place) => (effect) => {
-    if (effect.kind === 'ask' && effect.push !== null) {
+    if (effect.kind === 'send-sync' && effect.push !== null) {
       return [{ ...effect, push: edit(effect.push as Members, place) }];
     }
-    if (effect.kind !== 'tell' || !isPage(effect.page)) return [effect];
+    if (effect.kind !== 'reply' || !isPage(effect.page)) return [effect];
     return [{ ...effect, page: edit(effect.page as Members, place) }];
   });
 }
@@ -139,10 +139,10 @@ export function onInput(edit: (input: Input, place: Place, now: Now) => Input | 
 /** Replaces pages as they are taken in. */
 export function onTold(edit: (page: Members, place: Place, now: Now) => Members): Damage {
   return onInput((input, place, now) => {
-    if (input.kind === 'asked' && input.push !== null) {
+    if (input.kind === 'sync-request' && input.push !== null) {
       return { ...input, push: edit(input.push as Members, place, now) };
     }
-    if (input.kind !== 'told' || !isPage(input.page)) return input;
+    if (input.kind !== 'sync-response' || !isPage(input.page)) return input;
     return { ...input, page: edit(input.page as Members, place, now) };
   });
 }
@@ -155,14 +155,14 @@ export function onCommit(
     const known = new Set<Disk>();
     return {
       ...sound,
-      createNode: (machine, stage) => {
+      createNode: (machine, env) => {
         const { disk } = machine;
         if (!known.has(disk)) {
           known.add(disk);
           const apply = disk.apply.bind(disk);
-          disk.apply = (changes) => commit(apply, changes, { machine, stage });
+          disk.apply = (changes) => commit(apply, changes, { machine, env });
         }
-        return sound.createNode(machine, stage);
+        return sound.createNode(machine, env);
       },
     };
   };
@@ -174,18 +174,18 @@ export function onPrimitives(
 ): Damage {
   return (sound) => ({
     ...sound,
-    createNode: (machine, stage) => {
+    createNode: (machine, env) => {
       const crypto = cheapCrypto();
       const primitives = { ...crypto.primitives, ...change(crypto.primitives, machine) };
-      return createNode(machine, stage, { ...crypto, primitives });
+      return createNode(machine, env, { ...crypto, primitives });
     },
   });
 }
 
 /** The page of a peer that an input brings: as an answer, or handed over with an ask. */
 export function pageIn(input: Input): Members | undefined {
-  if (input.kind === 'told') return input.page as Members;
-  if (input.kind !== 'asked' || input.push === null) return undefined;
+  if (input.kind === 'sync-response') return input.page as Members;
+  if (input.kind !== 'sync-request' || input.push === null) return undefined;
   return input.push as Members;
 }
 

@@ -4,7 +4,7 @@
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { WebRequest } from '../../core/contract/input.ts';
 import type { Json } from '../../core/lib/json.ts';
-import type { Stage } from '../world/stage.ts';
+import type { Environment } from '../world/environment.ts';
 import {
   everyNth,
   type Members,
@@ -36,12 +36,12 @@ export const PROTOCOL: readonly Mutant[] = [
     options: { crashesPerHour: 600, faultSecs: 1 },
     build: (sound) => ({
       ...sound,
-      createNode: (machine, stage) => {
-        const bytes: Stage['draws']['bytes'] = (count, of, entity) => {
-          return stage.draws.bytes(count, of, entity, 1);
+      createNode: (machine, env) => {
+        const bytes: Environment['draws']['bytes'] = (count, of, entity) => {
+          return env.draws.bytes(count, of, entity, 1);
         };
         const draws = { value: { bytes } };
-        return sound.createNode(machine, Object.create(stage, { draws }) as Stage);
+        return sound.createNode(machine, Object.create(env, { draws }) as Environment);
       },
     }),
   },
@@ -55,7 +55,7 @@ export const PROTOCOL: readonly Mutant[] = [
         const minute = Math.floor(machine.now().monoMs / MINUTE_MS);
         return real.hmac(
           hash,
-          key.map((octet) => octet ^ (minute & 0xff)),
+          key.map((byte) => byte ^ (minute & 0xff)),
           data,
         );
       },

@@ -4,7 +4,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { CHECKERS } from '../cast.ts';
+import { CHECKERS } from '../registry.ts';
 import { MUTANTS } from './all.ts';
 import { prove } from './prove.ts';
 

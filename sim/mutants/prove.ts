@@ -2,10 +2,10 @@
 // the sound build passes it, so a checker that cries wolf proves nothing.
 // Invariant: a proof is a function of the defect and the first seed.
 
-import { ACTORS, CHECKERS, defaultPlan } from '../cast.ts';
 import type { Result } from '../check/verdict.ts';
 import type { Plan } from '../plan/plan.ts';
-import { type Cast, run } from '../run.ts';
+import { ACTORS, CHECKERS, defaultPlan } from '../registry.ts';
+import { run, type Setup } from '../run.ts';
 import { WORLD } from './all.ts';
 import type { Damage, Mutant } from './mutant.ts';
 
@@ -20,7 +20,7 @@ export interface Proof {
 }
 
 /** A run that goes on and on is none. */
-const MOST_EVENTS = 1_000_000;
+const MAX_EVENTS = 1_000_000;
 
 /** How thorough a proof is. */
 export interface Effort {
@@ -38,7 +38,7 @@ export function prove(
   const unsound: number[] = [];
   for (let seed = from; seed < from + most; seed++) {
     const plan = worldOf(mutant, seed);
-    const catchers = catchersOf(runDefective(mutant, plan, isBrief ? { mostViolations: 1 } : {}));
+    const catchers = catchersOf(runDefective(mutant, plan, isBrief ? { maxViolations: 1 } : {}));
     if (catchers.length === 0) continue;
     if (!isBrief && runSound(mutant, plan).verdict !== 'pass') {
       unsound.push(seed);
@@ -59,7 +59,7 @@ function runSound({ basis }: Mutant, plan: Plan): Result {
 }
 
 /** Carries a plan out with the defect built in. */
-export function runDefective(mutant: Mutant, plan: Plan, cast: Partial<Cast>): Result {
+export function runDefective(mutant: Mutant, plan: Plan, cast: Partial<Setup>): Result {
   const { basis, patches = [] } = mutant;
   const build: Damage = (plain) => mutant.build(basis?.(plain) ?? plain);
   const undo = patches.map((exchange) => exchange());
@@ -70,8 +70,8 @@ export function runDefective(mutant: Mutant, plan: Plan, cast: Partial<Cast>): R
   }
 }
 
-function runWith(plan: Plan, cast: Partial<Cast>): Result {
-  return run(plan, { actors: ACTORS, checkers: CHECKERS, maxEvents: MOST_EVENTS, ...cast });
+function runWith(plan: Plan, cast: Partial<Setup>): Result {
+  return run(plan, { actors: ACTORS, checkers: CHECKERS, maxEvents: MAX_EVENTS, ...cast });
 }
 
 /** A defect may also bring the core to refuse to go on. */

@@ -4,8 +4,8 @@
 // Invariant and never here: see mutant.ts.
 
 import type { Effect } from '../../core/contract/effect.ts';
-import { caOf, orderMade, registerMember, rung } from '../../core/object/records.ts';
-import type { Record } from '../../core/record/record.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import { caOf, orderSpec, registerMember, storedStatus } from '../../core/object/records.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
 import { withClosedNames } from '../world/rules.ts';
 import {
@@ -82,7 +82,8 @@ export const RULES: readonly Mutant[] = [
     seeds: 2,
     options: { rules: 1 },
     build: onRecord((record) => {
-      if (record.kind !== 'authorization' || rung(record, 'http-01') !== 'valid') return record;
+      if (record.kind !== 'authorization' || storedStatus(record, 'http-01') !== 'valid')
+        return record;
       const made = record.fields['made'] as Members;
       const value = { ...(made['value'] as Members), subdomains: true };
       return { ...record, fields: { ...record.fields, made: { ...made, value } } };
@@ -117,7 +118,7 @@ export const RULES: readonly Mutant[] = [
       const [rest, lines] = [effect.records.slice(0, -1), effect.records.slice(-1)];
       return [
         { ...effect, records: rest },
-        { kind: 'persist', records: lines, forget: [], facts: new Map() },
+        { kind: 'persist', records: lines, forget: [], metadata: new Map() },
       ];
     }),
   },
@@ -128,7 +129,7 @@ export const RULES: readonly Mutant[] = [
     seeds: 8,
     options: { operatorsPerHour: 3600, safetySecs: 100 },
     build: onInput((input) => {
-      if (input.kind !== 'administer' || input.command.kind !== 'identify') return input;
+      if (input.kind !== 'command' || input.command.kind !== 'identify') return input;
       const { proof } = input.command;
       if (proof.kind !== 'session') return input;
       const ever = { ...proof, sinceMs: Number.MAX_SAFE_INTEGER };
@@ -138,12 +139,12 @@ export const RULES: readonly Mutant[] = [
 ];
 
 function isUnderWay(record: Record): boolean {
-  const isRenewal = record.kind === 'order' && orderMade(record).renewalOf !== undefined;
-  return isRenewal && rung(record, 'status') === 'processing';
+  const isRenewal = record.kind === 'order' && orderSpec(record).renewalOf !== undefined;
+  return isRenewal && storedStatus(record, 'status') === 'processing';
 }
 
 function issueOf(order: Record): Effect {
-  const made = orderMade(order);
+  const made = orderSpec(order);
   const { identifiers, notBeforeMs = 0, notAfterMs = 0 } = made;
   const csr = String(registerMember(order, 'csr', 'csr'));
   const what = { ca: caOf(made), order: order.id, identifiers, csr, notBeforeMs, notAfterMs };

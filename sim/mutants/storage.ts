@@ -1,10 +1,10 @@
 // Defects of storage: what is acknowledged and lost, what a restart forgets or uses again, and what
 // a read brings back. Invariant and never here: see mutant.ts.
 
-import { keyText, type Record } from '../../core/record/record.ts';
+import { keyText, type Record } from '../../core/crdt/record.ts';
+import type { Environment } from '../world/environment.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Changes, DiskView } from '../world/observation.ts';
-import type { Stage } from '../world/stage.ts';
 import {
   type Damage,
   everyNth,
@@ -63,12 +63,12 @@ export const STORAGE: readonly Mutant[] = [
     options: CRASHES,
     build: (sound) => ({
       ...sound,
-      createNode: (machine, stage) => {
-        const gone = [...machine.disk.facts.keys()].map((name) => [name, null] as const);
+      createNode: (machine, env) => {
+        const gone = [...machine.disk.metadata.keys()].map((name) => [name, null] as const);
         if (machine.boot > 1) {
-          machine.disk.apply({ records: [], forget: [], facts: new Map(gone) });
+          machine.disk.apply({ records: [], forget: [], metadata: new Map(gone) });
         }
-        return sound.createNode(machine, stage);
+        return sound.createNode(machine, env);
       },
     }),
   },
@@ -79,7 +79,7 @@ export const STORAGE: readonly Mutant[] = [
     seeds: 1,
     build: onEffect(() => (effect) => {
       if (effect.kind !== 'persist' || effect.records.length === 0) return [effect];
-      return [{ ...effect, facts: new Map() }];
+      return [{ ...effect, metadata: new Map() }];
     }),
   },
   {
@@ -90,11 +90,11 @@ export const STORAGE: readonly Mutant[] = [
     options: { ...CRASHES, nodes: 1 },
     build: (sound) => ({
       ...sound,
-      createNode: (machine, stage) => {
-        const seq = Number(machine.disk.facts.get('replica/seq') ?? 0);
+      createNode: (machine, env) => {
+        const seq = Number(machine.disk.metadata.get('replica/seq') ?? 0);
         const facts = new Map([['replica/seq', String(Math.max(0, seq - 2))]]);
-        if (machine.boot > 1) machine.disk.apply({ records: [], forget: [], facts });
-        return sound.createNode(machine, stage);
+        if (machine.boot > 1) machine.disk.apply({ records: [], forget: [], metadata: facts });
+        return sound.createNode(machine, env);
       },
     }),
   },
@@ -112,15 +112,15 @@ export const STORAGE: readonly Mutant[] = [
     },
     build: (sound) => ({
       ...sound,
-      createNode: (machine, stage) => {
+      createNode: (machine, env) => {
         const { boot, index } = machine;
-        const bytes: Stage['draws']['bytes'] = (count, of) => {
-          return stage.draws.bytes(count, of, index, boot);
+        const bytes: Environment['draws']['bytes'] = (count, of) => {
+          return env.draws.bytes(count, of, index, boot);
         };
         const own = { boot: { value: 1 }, descriptor: { value: machine.descriptor } };
         const same = Object.create(machine, own) as Machine;
         const draws = { value: { bytes } };
-        return sound.createNode(same, Object.create(stage, { draws }) as Stage);
+        return sound.createNode(same, Object.create(env, { draws }) as Environment);
       },
     }),
   },
@@ -135,13 +135,13 @@ export const STORAGE: readonly Mutant[] = [
 ];
 
 /** What has to be applied to a disk to take changes back. */
-function inverse(disk: DiskView, { records, forget, facts }: Changes): Changes {
+function inverse(disk: DiskView, { records, forget, metadata: facts }: Changes): Changes {
   const keys = [...records, ...forget];
   const before = keys.map(({ kind, id }) => disk.get(kind, id));
   return {
     records: before.filter((record) => record !== undefined),
     forget: keys.filter((_, index) => before[index] === undefined),
-    facts: new Map([...facts.keys()].map((name) => [name, disk.facts.get(name) ?? null])),
+    metadata: new Map([...facts.keys()].map((name) => [name, disk.metadata.get(name) ?? null])),
   };
 }
 
@@ -155,17 +155,17 @@ function dropsSync(sound: Parameters<Damage>[0]): ReturnType<Damage> {
   let isWatched = false;
   return {
     ...watched,
-    createNode: (machine, stage) => {
+    createNode: (machine, env) => {
       if (!isWatched) {
         isWatched = true;
-        const died = stage.died.bind(stage);
-        stage.died = (node, downUs) => {
+        const died = env.died.bind(env);
+        env.died = (node, downUs) => {
           undo.get(node)?.();
           undo.delete(node);
           died(node, downUs);
         };
       }
-      return watched.createNode(machine, stage);
+      return watched.createNode(machine, env);
     },
   };
 }
@@ -179,7 +179,7 @@ function ignoresFailure(sound: Parameters<Damage>[0]): ReturnType<Damage> {
   })(sound);
   return {
     ...dropping,
-    createNode: (machine, stage) => {
+    createNode: (machine, env) => {
       if (!known.has(machine)) {
         known.add(machine);
         Object.defineProperty(machine, 'diskFails', {
@@ -189,7 +189,7 @@ function ignoresFailure(sound: Parameters<Damage>[0]): ReturnType<Damage> {
           },
         });
       }
-      return dropping.createNode(machine, stage);
+      return dropping.createNode(machine, env);
     },
   };
 }

@@ -22,7 +22,7 @@ interface Kind {
 
 /** Boundaries a crash may wait for: a busy request has about a dozen. */
 const BOUNDARIES = 24;
-const MOST_FAULTS = 100_000;
+const MAX_FAULTS = 100_000;
 
 const KINDS: readonly Kind[] = [
   {
@@ -149,7 +149,7 @@ export function momentsOf(
   const gaps = draws.sequence(stream(name), entity);
   const moments: number[] = [];
   let atUs = gaps.exponential(Math.floor(meanUs));
-  while (atUs < endUs && moments.length < MOST_FAULTS) {
+  while (atUs < endUs && moments.length < MAX_FAULTS) {
     moments.push(atUs);
     atUs += gaps.exponential(Math.floor(meanUs)) + 1;
   }

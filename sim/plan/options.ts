@@ -364,7 +364,7 @@ export function optionSpec(name: OptionName): OptionSpec {
 
 /** Records that a flow leaves behind, and versions of them that are met on the way. */
 const RECORDS_PER_FLOW = 8;
-const MOST_SETTLE_SECS = 100_000;
+const MAX_SETTLE_SECS = 100_000;
 
 /**
  * The settings of a seed: overrides first, then what the swarm column gives this seed. It has as long
@@ -395,7 +395,7 @@ function settleSecs(options: Options): number {
   const lostSecs = (1 - arrives * arrives) * (options.exchangeTimeoutMs / 1000);
   const pageSecs = (2 * options.delayUs) / 1_000_000 + lostSecs;
   const fetchSecs = ((flows * RECORDS_PER_FLOW) / pageRecords) * pageSecs;
-  return Math.max(options.livenessSecs, Math.min(Math.ceil(2 * fetchSecs), MOST_SETTLE_SECS));
+  return Math.max(options.livenessSecs, Math.min(Math.ceil(2 * fetchSecs), MAX_SETTLE_SECS));
 }
 
 /** Every option at its default: a quiet world, for tests and scenarios. */

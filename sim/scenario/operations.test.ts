@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ACTORS, CHECKERS, defaultPlan } from '../cast.ts';
 import { type Decision, sorted } from '../plan/plan.ts';
+import { ACTORS, CHECKERS, defaultPlan } from '../registry.ts';
 import { run } from '../run.ts';
 import { type Doer, OPERATIONS } from './operations.ts';
 import { readScenario, type Scenario, ScenarioError, writeScenario } from './scenario.ts';

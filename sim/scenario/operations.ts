@@ -5,8 +5,8 @@
 import type { Json } from '../../core/lib/json.ts';
 import { MISTAKES } from '../actor/client-certificate.ts';
 import { KEYS } from '../actor/client-flow.ts';
+import { PREY_NAMES, RENEWED_NAMES } from '../actor/client-misuse.ts';
 import { WISH_NAMES } from '../actor/client-subscription.ts';
-import { PREY_NAMES, RENEWED_NAMES } from '../actor/client-trespass.ts';
 import { BENDS } from '../actor/exchange-facts.ts';
 import { CHOICES, KEYED } from '../world/profiles.ts';
 import {

@@ -1,12 +1,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ACTORS, CHECKERS } from '../cast.ts';
 import type { Checker } from '../check/checker.ts';
-import type { Cast } from '../run.ts';
+import { ACTORS, CHECKERS } from '../registry.ts';
+import type { Setup } from '../run.ts';
 import { judge } from './run.ts';
 import { readScenario, writeGolden, writeScenario } from './scenario.ts';
 
-const CAST: Cast = { actors: ACTORS, checkers: CHECKERS };
+const CAST: Setup = { actors: ACTORS, checkers: CHECKERS };
 const TEXT = `# What a person wrote beside it.
 why = "w"
 expect = "pass"
@@ -37,14 +37,14 @@ const immortal = (): Checker => ({
   atEnd: () => [],
 });
 
-function complaint(text: string, cast: Cast = CAST): string | undefined {
+function complaint(text: string, cast: Setup = CAST): string | undefined {
   return judge(readScenario(text, 'x.toml'), cast).complaint;
 }
 
 const GOLDEN = writeGolden(TEXT, judge(readScenario(TEXT, 'x.toml'), CAST).golden!);
 
 test('a scenario that breaks a promise it should keep fails, and the other way round', () => {
-  const broken: Cast = { ...CAST, checkers: [immortal] };
+  const broken: Setup = { ...CAST, checkers: [immortal] };
   assert.match(complaint(GOLDEN, broken)!, /expected to pass, but: safety; nothing ever dies/);
   const violating = GOLDEN.replace('expect = "pass"', 'violates = "nothing ever dies"');
   assert.is(complaint(violating, broken), undefined);

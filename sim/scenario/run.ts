@@ -4,7 +4,7 @@
 
 import { unreachable } from '../../core/lib/assert.ts';
 import type { Result } from '../check/verdict.ts';
-import { type Cast, run } from '../run.ts';
+import { run, type Setup } from '../run.ts';
 import { describe, timeText } from '../trace/line.ts';
 import type { TraceSink } from '../trace/recorder.ts';
 import type { Observation } from '../world/observation.ts';
@@ -41,7 +41,7 @@ export function outcomeOf(result: Result): PlanResult {
 /** Golden lines are for small scenarios that people read. */
 const MAX_GOLDEN_LINES = 200;
 
-export function judge(scenario: Scenario, cast: Cast): Judged {
+export function judge(scenario: Scenario, cast: Setup): Judged {
   const told = new Telling(scenario);
   const result = run(scenario.plan, {
     ...cast,

@@ -2,8 +2,8 @@
 // how a member is written. One table serves reading, writing and the README's legend.
 // Invariant: reading what was written gives the same decision.
 
+import { KINDS } from '../../core/crdt/schema.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { KINDS } from '../../core/record/schema.ts';
 import type { Decision } from '../plan/plan.ts';
 import {
   CLIENT,

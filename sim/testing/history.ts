@@ -4,15 +4,15 @@
 
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { Input, WebRequest } from '../../core/contract/input.ts';
-import type { Record, RecordKey } from '../../core/record/record.ts';
-import { keyedHash } from '../../core/replica/digest.ts';
+import { keyedHash } from '../../core/crdt/digest.ts';
+import type { Record, RecordKey } from '../../core/crdt/record.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { EPOCH_MS } from '../lib/clock.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
 import { quiet } from '../plan/options.ts';
 import { POLICY } from '../world/build.ts';
 import { Disk } from '../world/disk.ts';
-import { BesideKey } from '../world/log-key.ts';
+import { VoteFile } from '../world/log-key.ts';
 import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -46,7 +46,7 @@ export class History {
       recent: (isWanted, limit) => told.#seen.filter(isWanted).slice(-limit),
     };
     for (let node = 0; node < nodes; node++) {
-      this.facts(node, { 'replica/origin': `n${node}.1` });
+      this.metadata(node, { 'replica/origin': `n${node}.1` });
       this.start(node);
     }
   }
@@ -54,8 +54,8 @@ export class History {
   #view(disk: Disk, index: number): WorldView['nodes'][number] {
     const now = { wallMs: EPOCH_MS, monoMs: 1 };
     const state = { isUp: true, isPaused: false, boot: 1, now: () => now };
-    const besideKey = new BesideKey();
-    return { index, id: `n${index}`, disk, policy: POLICY, besideKey, ...state };
+    const voteFile = new VoteFile();
+    return { index, id: `n${index}`, disk, policy: POLICY, voteFile, ...state };
   }
 
   get promises(): readonly string[] {
@@ -87,21 +87,21 @@ export class History {
   }
 
   /** Facts that are on the disk without anybody having seen them come. */
-  facts(node: number, facts: { readonly [name: string]: string }): void {
-    const map = new Map(Object.entries(facts));
-    this.disks[node]!.apply({ records: [], forget: [], facts: map });
+  metadata(node: number, metadata: { readonly [name: string]: string }): void {
+    const map = new Map(Object.entries(metadata));
+    this.disks[node]!.apply({ records: [], forget: [], metadata: map });
   }
 
   /** A commit that is on the disk. */
   commit(
     node: number,
     records: readonly Record[],
-    facts: { readonly [name: string]: string } = {},
+    metadata: { readonly [name: string]: string } = {},
     forget: readonly RecordKey[] = [],
   ): void {
     const own = records.filter(({ dot }) => dot.origin === `n${node}.1`);
     const seq = own.length === 0 ? {} : { 'replica/seq': String(own.at(-1)!.dot.seq) };
-    const changes = { records, forget, facts: new Map(Object.entries({ ...seq, ...facts })) };
+    const changes = { records, forget, metadata: new Map(Object.entries({ ...seq, ...metadata })) };
     this.disks[node]!.apply(changes);
     this.see({ kind: 'durable', atUs: ++this.#atUs, node, changes: [changes] });
   }
@@ -110,7 +110,7 @@ export class History {
   exchange(node: number, records: readonly Record[] = []): void {
     const disk = new Disk();
     const origin = new Map([['replica/origin', `n${node}.1`]]);
-    disk.apply({ records, forget: [], facts: origin });
+    disk.apply({ records, forget: [], metadata: origin });
     this.disks[node] = disk;
     const atUs = ++this.#atUs;
     this.see({ kind: 'disk', atUs, node, how: 'restored', disk, ofUs: 0 });
@@ -123,7 +123,7 @@ export class History {
 
   /** A step that persists these at a moment of the node's own clock. */
   writes(node: number, records: readonly Record[], monoMs: number): void {
-    const effect: Effect = { kind: 'persist', records, forget: [], facts: new Map() };
+    const effect: Effect = { kind: 'persist', records, forget: [], metadata: new Map() };
     this.step(node, { kind: 'tick' }, [effect], monoMs);
   }
 

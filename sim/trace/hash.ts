@@ -5,9 +5,10 @@
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { Input } from '../../core/contract/input.ts';
 import type { IssueAnswer } from '../../core/contract/issuance.ts';
+import { labelOf } from '../../core/contract/labels.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import { unreachable } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
-import type { Record } from '../../core/record/record.ts';
 import { RunningHash } from '../lib/hash.ts';
 import type { Content } from '../world/message.ts';
 import type { Changes, Observation, Reply } from '../world/observation.ts';
@@ -34,7 +35,7 @@ export function foldObservation(hash: RunningHash, seen: Observation): void {
       return;
     case 'visible':
       hash.number(seen.node);
-      hash.text(seen.effect.kind);
+      hash.text(labelOf(seen.effect.kind));
       return;
     case 'crash':
       hash.number(seen.node);
@@ -93,7 +94,7 @@ export function foldObservation(hash: RunningHash, seen: Observation): void {
 
 /** Inputs of clients and peers are hashed when they are sent; here it is enough to name them. */
 function foldInput(hash: RunningHash, input: Input): void {
-  hash.text(input.kind);
+  hash.text(labelOf(input.kind));
   switch (input.kind) {
     case 'request':
     case 'abandon':
@@ -118,26 +119,26 @@ function foldInput(hash: RunningHash, input: Input): void {
       hash.number(input.number);
       hash.bytes(input.der);
       return;
-    case 'chore':
-      hash.text(input.chore);
+    case 'job':
+      hash.text(input.job);
       return;
-    case 'lapse':
+    case 'lease-expired':
       hash.text(input.record.id);
       return;
-    case 'asked':
+    case 'sync-request':
       hash.text(input.from);
       hash.number(input.exchange);
       return;
-    case 'told':
+    case 'sync-response':
       hash.text(input.from);
       return;
     case 'unreachable':
       hash.text(input.peer);
       return;
-    case 'introduced':
+    case 'handshake':
       hash.text(input.descriptor.node);
       return;
-    case 'unintroduced':
+    case 'handshake-failed':
       hash.text(input.url);
       return;
     case 'redeem-asked':
@@ -160,7 +161,7 @@ function foldInput(hash: RunningHash, input: Input): void {
     case 'log-signed':
       hash.number(input.order.size);
       return;
-    case 'administer':
+    case 'command':
       hash.number(input.request);
       hash.text(JSON.stringify(input.command));
       return;
@@ -170,7 +171,7 @@ function foldInput(hash: RunningHash, input: Input): void {
 
 /** Responses, asks and pages are hashed as messages, records when they are durable or lost. */
 function foldEffect(hash: RunningHash, effect: Effect): void {
-  hash.text(effect.kind);
+  hash.text(labelOf(effect.kind));
   switch (effect.kind) {
     case 'persist':
       for (const record of effect.records) foldDot(hash, record);
@@ -196,13 +197,13 @@ function foldEffect(hash: RunningHash, effect: Effect): void {
     case 'build-crl':
       hash.number(effect.number);
       return;
-    case 'ask':
+    case 'send-sync':
       hash.text(effect.peer);
       return;
-    case 'tell':
+    case 'reply':
       hash.number(effect.exchange);
       return;
-    case 'introduce':
+    case 'send-handshake':
       hash.text(effect.url);
       return;
     case 'relay':
@@ -330,7 +331,7 @@ function foldResponse(hash: RunningHash, response: WebResponse): void {
 }
 
 function foldChanges(hash: RunningHash, changes: readonly Changes[]): void {
-  for (const { records, forget, facts } of changes) {
+  for (const { records, forget, metadata: facts } of changes) {
     for (const record of records) {
       foldDot(hash, record);
       hash.json(record.fields);

@@ -4,6 +4,7 @@
 
 import type { Effect } from '../../core/contract/effect.ts';
 import type { Command, Input } from '../../core/contract/input.ts';
+import { labelOf } from '../../core/contract/labels.ts';
 import { unreachable } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { idOf } from '../actor/operator-acts.ts';
@@ -155,15 +156,15 @@ function inputText(input: Input): string {
       return `issued ${input.order} ${input.result.ok ? 'ok' : input.result.problem}`;
     case 'crl-built':
       return `crl-built ${input.ca} ${input.number}`;
-    case 'asked':
-    case 'told':
-      return `${input.kind} by ${input.from}`;
+    case 'sync-request':
+    case 'sync-response':
+      return `${labelOf(input.kind)} by ${input.from}`;
     case 'unreachable':
     case 'call':
       return `${input.kind} ${input.peer}`;
-    case 'introduced':
+    case 'handshake':
       return `introduced ${input.descriptor.node}`;
-    case 'unintroduced':
+    case 'handshake-failed':
       return `unintroduced ${input.url}`;
     case 'redeem-asked':
       return `redeem-asked by ${input.from}`;
@@ -179,11 +180,11 @@ function inputText(input: Input): string {
       return `unpolled ${input.peer} ${pollText(input.question)}`;
     case 'log-signed':
       return `log-signed ${input.order.size}`;
-    case 'administer':
+    case 'command':
       return `administer ${commandText(input.command)}`;
-    case 'chore':
-      return `chore ${input.chore}`;
-    case 'lapse':
+    case 'job':
+      return `chore ${input.job}`;
+    case 'lease-expired':
       return `lapse of ${input.record.kind} ${input.record.id}`;
     case 'boot':
     case 'tick':
@@ -208,11 +209,11 @@ function effectText(effect: Effect): string {
       return `issue ${effect.request.order}`;
     case 'build-crl':
       return `build-crl ${effect.number}`;
-    case 'ask':
+    case 'send-sync':
       return `ask ${effect.peer}`;
-    case 'tell':
+    case 'reply':
       return `tell ${effect.exchange}`;
-    case 'introduce':
+    case 'send-handshake':
       return `introduce ${effect.url}`;
     case 'relay':
     case 'redeem':
@@ -244,7 +245,7 @@ function pollText(question: Json): string {
 
 /** `order/a1b2, account/… -authorization/…`; a change of facts alone is `3 facts`. */
 function changesText(changes: readonly Changes[]): string {
-  const names = changes.flatMap(({ records, forget, facts, local = [] }) => {
+  const names = changes.flatMap(({ records, forget, metadata: facts, local = [] }) => {
     if (records.length + forget.length + local.length === 0) return [countText(facts.size, 'fact')];
     return [
       ...records.map(({ kind, id }) => `${kind}/${shortId(id)}`),
@@ -268,13 +269,13 @@ function pointText(point: CrashPoint): string {
     case 'idle':
       return 'between events';
     case 'effect':
-      return `before effect ${point.index}, ${point.next}`;
+      return `before effect ${point.index}, ${labelOf(point.next)}`;
     case 'commit':
       return 'before a commit';
     case 'durable':
       return 'after a commit';
     case 'visible':
-      return `before ${point.next} is visible`;
+      return `before ${labelOf(point.next)} is visible`;
     default:
       return unreachable(point);
   }

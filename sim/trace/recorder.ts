@@ -14,7 +14,7 @@ export type TraceSink = (observation: Observation, index: number, hash: RunningH
 export const CHECKPOINT_EVENTS = 1000;
 const RECENT = 4096;
 /** A run that breaks its promises this often is stopped. */
-const MOST_VIOLATIONS = 10;
+const MAX_VIOLATIONS = 10;
 
 export class Recorder {
   readonly hash: RunningHash = new RunningHash();
@@ -34,9 +34,9 @@ export class Recorder {
   constructor(
     factories: readonly CheckerFactory[],
     sink: TraceSink | undefined,
-    mostViolations: number = MOST_VIOLATIONS,
+    maxViolations: number = MAX_VIOLATIONS,
   ) {
-    this.#most = mostViolations;
+    this.#most = maxViolations;
     this.checkers = factories.map((make) => make());
     this.#sink = sink;
     for (const checker of this.checkers) {

@@ -77,7 +77,7 @@ test('what a step did, and what became durable of it, is in the hash', () => {
     const input = { kind: 'request', request: 1, web, entropy: new Uint8Array(32) } as const;
     const response = { status, headers: [], body: '', route: 'x' };
     const effects = [
-      { kind: 'persist', records: [record], forget: [], facts: new Map() },
+      { kind: 'persist', records: [record], forget: [], metadata: new Map() },
       { kind: 'respond', request: 1, response },
     ] as const;
     const now = { wallMs: 1, monoMs: 1 };
@@ -85,7 +85,7 @@ test('what a step did, and what became durable of it, is in the hash', () => {
   };
   const durable = (fields: { [name: string]: string }): string => {
     const records = [{ kind: 'order', id: 'o', fields, dot }];
-    const changes = [{ records, forget: [], facts: new Map() }];
+    const changes = [{ records, forget: [], metadata: new Map() }];
     return traced([{ kind: 'durable', atUs: 1, node: 0, changes }]).hash;
   };
   const hashes = [

@@ -10,7 +10,7 @@ import type { Observation } from '../world/observation.ts';
 import { lineOf } from './line.ts';
 import { CHECKPOINT_EVENTS, type TraceSink } from './recorder.ts';
 
-/** Events whose link of the chain a trace can keep: 4 octets each. */
+/** Events whose link of the chain a trace can keep: 4 bytes each. */
 const MAX_LINKS = 50_000_000;
 
 export interface TraceOptions {

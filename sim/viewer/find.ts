@@ -6,7 +6,7 @@ import { type Item, messageEndUs, numberOf, type State, timeOf, wordsOf } from '
 import { firstAt, type Viewport } from './viewport.ts';
 
 const REACH_PX = 9;
-const MOST_HITS = 20_000;
+const MAX_HITS = 20_000;
 
 /** What is drawn nearest to a point: an event, or else a message. */
 export function itemAt(state: State, view: Viewport, x: number, y: number): Item | undefined {
@@ -57,7 +57,7 @@ export function search(state: State, query: string): readonly Item[] {
     const { who, kind, what, details } = wordsOf(state, item);
     const text = `${who} ${kind} ${what} ${details}`.toLowerCase();
     if (words.every((word) => text.includes(word))) found.push(item);
-    if (found.length >= MOST_HITS) break;
+    if (found.length >= MAX_HITS) break;
   }
   return found;
 }

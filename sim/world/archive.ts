@@ -3,11 +3,11 @@
 // Invariant: they are what servers write down of their own, so no client ever asks for one.
 // Never here: how many there are (plan/options.ts).
 
+import type { KeyedHash } from '../../core/crdt/digest.ts';
+import { first } from '../../core/crdt/lattice.ts';
+import { changedMetadata } from '../../core/crdt/metadata.ts';
+import { type Change, emptyReplica, write } from '../../core/crdt/replica.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
-import { first } from '../../core/record/lattice.ts';
-import type { KeyedHash } from '../../core/replica/digest.ts';
-import { changedFacts } from '../../core/replica/facts.ts';
-import { type Change, emptyReplica, write } from '../../core/replica/replica.ts';
 import { EPOCH_MS } from '../lib/clock.ts';
 import type { SimCrypto } from '../lib/crypto.ts';
 import type { Disk } from './disk.ts';
@@ -34,5 +34,5 @@ export function fillArchive(
     return { kind: 'certificate', id, before: undefined, fields: { made, status: 'valid' } };
   });
   const { state, put } = write(emptyReplica(ORIGIN, ORIGIN), hash, changes);
-  disk.apply({ records: put, forget: [], facts: changedFacts(undefined, state) });
+  disk.apply({ records: put, forget: [], metadata: changedMetadata(undefined, state) });
 }

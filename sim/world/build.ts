@@ -3,22 +3,22 @@
 // Invariant: a process begins with the disk and the configuration, and nothing else of the past.
 // Never here: effects (machine.ts).
 
-import { issuerOf } from '../../core/contract/descriptor.ts';
 import type { Policy } from '../../core/contract/policy.ts';
+import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
+import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
+import { issuerOf } from '../../core/gossip/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import { Node } from '../../core/node.ts';
-import { changedFacts, replicaFrom } from '../../core/replica/facts.ts';
-import { emptyReplica, type ReplicaState } from '../../core/replica/replica.ts';
 import type { SimCrypto } from '../lib/crypto.ts';
 import { stream } from '../lib/prng.ts';
 import { isJoiner } from '../plan/members.ts';
 import type { Options } from '../plan/options.ts';
+import type { Build, Environment } from './environment.ts';
 import { issueOrLog, withLogCa } from './log-ca.ts';
 import type { Machine } from './machine.ts';
 import { profilesOf } from './profiles.ts';
 import { withRules } from './rules.ts';
-import type { Build, Stage } from './stage.ts';
 
 export const BASE_URL = 'https://ca.sim';
 /** An external account key that is good for any number of accounts; the others are good for one. */
@@ -98,17 +98,17 @@ export function withLog(policy: Policy, index: number, options: Options, keepsIt
 /** The build without defects. */
 export function soundBuild(crypto: SimCrypto): Build {
   return {
-    createNode: (machine, stage) => createNode(machine, stage, crypto),
+    createNode: (machine, env) => createNode(machine, env, crypto),
     issue: (request) => issueOrLog(crypto, request),
     waitsForDisk: true,
   };
 }
 
-export function createNode(machine: Machine, stage: Stage, crypto: SimCrypto): Node {
-  const { options, draws } = stage;
-  const peers = peersOf(machine.index, stage);
-  const { digestKey } = stage;
-  const page = { records: options.pageRecords, octets: options.pageBytes };
+export function createNode(machine: Machine, env: Environment, crypto: SimCrypto): Node {
+  const { options, draws } = env;
+  const peers = peersOf(machine.index, env);
+  const { digestKey } = env;
+  const page = { records: options.pageRecords, bytes: options.pageBytes };
   const { gossipIntervalMs: intervalMs, fanOut } = options;
   const self = machine.descriptor;
   const ownershipTtlMs = options.ownershipTtlSecs * 1000;
@@ -126,7 +126,7 @@ export function createNode(machine: Machine, stage: Stage, crypto: SimCrypto): N
       key: NONCE_KEY,
     },
     sealingKey: SEALING_KEY,
-    policy: machine.besideKey.read(machine.policy),
+    policy: machine.voteFile.read(machine.policy),
     primitives: crypto.primitives,
     limits: {
       cacheRecords: options.cacheRecords,
@@ -140,15 +140,15 @@ export function createNode(machine: Machine, stage: Stage, crypto: SimCrypto): N
  * The URLs in the configuration of a node. Where there are rules, all nodes have one configuration, and
  * each finds itself in it.
  */
-export function peersOf(own: number, stage: Stage, isReloaded = false): readonly string[] {
-  const { options } = stage;
+export function peersOf(own: number, env: Environment, isReloaded = false): readonly string[] {
+  const { options } = env;
   return Array.from({ length: options.nodes }, (_, index) => index)
     .filter((index) => {
       if (index === own) return options.rules === 1;
       // Whoever has joined is written down with the next change of the configuration.
-      return mayCall(own, index, options) || (isReloaded && stage.bootOf(index) > 0);
+      return mayCall(own, index, options) || (isReloaded && env.bootOf(index) > 0);
     })
-    .map((index) => `http://${stage.nodeName(index)}`);
+    .map((index) => `http://${env.nodeName(index)}`);
 }
 
 /** Whom a node has in its configuration: one who joins knows node 0, and nobody knows him. */
@@ -160,12 +160,12 @@ export function mayCall(own: number, other: number, options: Options): boolean {
 /** What the disk knows of the replica; a fresh database gets an origin never used before. */
 function replicaAtStart({ disk, id, index, boot }: Machine): ReplicaState {
   const name = `${id}-${index}-${boot}`;
-  const known = replicaFrom(disk.facts, name);
+  const known = replicaFrom(disk.metadata, name);
   if (known !== undefined) {
     assert('origin' in known, `the facts of ${id} cannot be read`);
     return known;
   }
   const fresh = emptyReplica(`${id}.${boot * INCARNATIONS}`, name);
-  disk.apply({ records: [], forget: [], facts: changedFacts(undefined, fresh) });
+  disk.apply({ records: [], forget: [], metadata: changedMetadata(undefined, fresh) });
   return fresh;
 }

@@ -5,12 +5,12 @@ import type { WebResponse } from '../../core/contract/effect.ts';
 import type { Command, Input, Via, WebRequest } from '../../core/contract/input.ts';
 import { stream } from '../lib/prng.ts';
 import type { Endpoint } from '../plan/plan.ts';
+import type { Environment } from './environment.ts';
 import type { Content } from './message.ts';
-import type { Stage } from './stage.ts';
 
 const ENTROPY = stream('node.entropy');
 /** Starts of one node whose entropy is kept apart. */
-const MOST_BOOTS = 65_536;
+const MAX_BOOTS = 65_536;
 
 export type Answer = (response: WebResponse) => void;
 
@@ -21,7 +21,7 @@ interface Open {
 }
 
 export class Connections {
-  readonly #stage: Stage;
+  readonly #env: Environment;
   readonly #index: number;
   readonly #entity: number;
   readonly #open = new Map<number, Open>();
@@ -29,10 +29,10 @@ export class Connections {
   readonly #own = new Map<number, { readonly answered: Answer; readonly web?: WebRequest }>();
   #requests = 0;
 
-  constructor(stage: Stage, index: number, boot: number) {
-    this.#stage = stage;
+  constructor(env: Environment, index: number, boot: number) {
+    this.#env = env;
     this.#index = index;
-    this.#entity = index * MOST_BOOTS + boot;
+    this.#entity = index * MAX_BOOTS + boot;
   }
 
   /** A request as the core gets it. */
@@ -55,21 +55,21 @@ export class Connections {
   }
 
   #entropy(request: number): Uint8Array {
-    return this.#stage.draws.bytes(32, ENTROPY, this.#entity, request);
+    return this.#env.draws.bytes(32, ENTROPY, this.#entity, request);
   }
 
   /** What an operator wants, as the core gets it. */
   obey(client: Endpoint, { call, command }: Extract<Content, { kind: 'command' }>): Input {
     const request = ++this.#requests;
     this.#open.set(request, { client, call });
-    return { kind: 'administer', request, command };
+    return { kind: 'command', request, command };
   }
 
   /** What this process itself wants of its core. */
   administer(command: Command, answered: Answer): Input {
     const request = ++this.#requests;
     this.#own.set(request, { answered });
-    return { kind: 'administer', request, command };
+    return { kind: 'command', request, command };
   }
 
   /** An operator who waits for something that is more than a command; what answers him. */
@@ -99,13 +99,13 @@ export class Connections {
     if (open === undefined) return;
     this.#open.delete(request);
     const { client, call } = open;
-    this.#stage.network.send(this.#index, client, { kind: 'response', call, response });
+    this.#env.network.send(this.#index, client, { kind: 'response', call, response });
   }
 
   /** The process has died: all its connections break. */
   end(): void {
     for (const { client, call } of this.#open.values()) {
-      this.#stage.network.send(this.#index, client, { kind: 'reset', call, refused: false });
+      this.#env.network.send(this.#index, client, { kind: 'reset', call, refused: false });
     }
     this.#open.clear();
     this.#own.clear();

@@ -4,29 +4,27 @@
 
 import type { Effect } from '../../core/contract/effect.ts';
 import type { Input } from '../../core/contract/input.ts';
-import type { Stage } from './stage.ts';
+import type { Environment } from './environment.ts';
 
 /** `answer` gets what makes the input: that runs code of the product, which may throw. */
 export function consult(
-  stage: Stage,
+  env: Environment,
   node: number,
   effect: Extract<Effect, { kind: 'issue' | 'validate' }>,
   answer: (result: () => Input) => void,
 ): void {
   if (effect.kind === 'validate') {
     const { authorization, request: attempt } = effect;
-    stage.internet().validate(node, attempt, (result) => {
+    env.internet().validate(node, attempt, (result) => {
       // A turn later: an answer at once would come in the middle of a step.
-      stage.queue.add(0, () =>
-        answer(() => ({ kind: 'validated', authorization, attempt, result })),
-      );
+      env.queue.add(0, () => answer(() => ({ kind: 'validated', authorization, attempt, result })));
     });
     return;
   }
   const { order, csr } = effect.request;
-  stage.internet().permit(node, order, (refusal) => {
+  env.internet().permit(node, order, (refusal) => {
     answer(() => {
-      const result = refusal ?? stage.build.issue(effect.request, node);
+      const result = refusal ?? env.build.issue(effect.request, node);
       return { kind: 'issued', order, csr, result };
     });
   });

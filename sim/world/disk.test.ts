@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { meets, type Selection } from '../../core/record/columns.ts';
-import { keyText, type Record } from '../../core/record/record.ts';
+import { meets, type Selection } from '../../core/crdt/columns.ts';
+import { keyText, type Record } from '../../core/crdt/record.ts';
 import { Disk } from './disk.ts';
 
-const NONE = { records: [], forget: [], facts: new Map<string, string | null>() };
+const NONE = { records: [], forget: [], metadata: new Map<string, string | null>() };
 
 const record = fc
   .record({
@@ -72,14 +72,14 @@ test('indexed selections and ranges find what a scan of the whole table finds', 
 test('a backup does not see what is written after it was taken', () => {
   const disk = new Disk();
   const [one, two] = fc.sample(record, { numRuns: 2 });
-  disk.apply({ ...NONE, records: [one!], facts: new Map([['a', '1']]) });
+  disk.apply({ ...NONE, records: [one!], metadata: new Map([['a', '1']]) });
   const image = disk.image();
-  disk.apply({ ...NONE, records: [{ ...two!, id: 'z' }], facts: new Map([['a', null]]) });
+  disk.apply({ ...NONE, records: [{ ...two!, id: 'z' }], metadata: new Map([['a', null]]) });
   const restored = Disk.of(image);
   assert.is(restored.size, 1);
-  assert.is(restored.facts.get('a'), '1');
+  assert.is(restored.metadata.get('a'), '1');
   assert.is(disk.size, 2);
-  assert.is(disk.facts.get('a'), undefined);
+  assert.is(disk.metadata.get('a'), undefined);
 });
 
 test.run();

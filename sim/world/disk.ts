@@ -1,19 +1,19 @@
-// What one node has durable: records with the indexes a database would have, and small facts.
+// What one node has durable: records with the indexes a database would have, and small metadata.
 // Commits arrive here whole and only once they are durable; what was not, is not here.
 // Invariant: a disk changes in `apply` only; records are shared, never copied, never changed.
 // Never here: time, failures (machine.ts), what records mean.
 
 import type { Effect, RangeQuery } from '../../core/contract/effect.ts';
 import type { Loaded } from '../../core/contract/input.ts';
-import { columnsOf, meets, type Selection } from '../../core/record/columns.ts';
-import { isLocal, keyText, type Record, type RecordKey } from '../../core/record/record.ts';
+import { columnsOf, meets, type Selection } from '../../core/crdt/columns.ts';
+import { isLocal, keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import { DotIndex } from './dot-index.ts';
 import type { Changes, DiskView } from './observation.ts';
 
 /** A copy of a disk that nothing changes any more: a backup. */
 export interface DiskImage {
   readonly rows: ReadonlyMap<string, Record>;
-  readonly facts: ReadonlyMap<string, string>;
+  readonly metadata: ReadonlyMap<string, string>;
 }
 
 /** A record, and the index entries it has. */
@@ -27,7 +27,7 @@ const INDEXED: readonly Indexed[] = ['owner', 'name', 'state'];
 
 export class Disk implements DiskView {
   readonly #rows = new Map<string, Row>();
-  readonly #facts = new Map<string, string>();
+  readonly #metadata = new Map<string, string>();
   readonly #dots = new DotIndex();
   /** kind → column → value → keys. */
   readonly #index = new Map<string, Map<string, Record>>();
@@ -35,7 +35,7 @@ export class Disk implements DiskView {
   static of(image: DiskImage): Disk {
     const disk = new Disk();
     for (const record of image.rows.values()) disk.#put(record);
-    for (const [name, value] of image.facts) disk.#facts.set(name, value);
+    for (const [name, value] of image.metadata) disk.#metadata.set(name, value);
     return disk;
   }
 
@@ -43,8 +43,8 @@ export class Disk implements DiskView {
     return this.#rows.size;
   }
 
-  get facts(): ReadonlyMap<string, string> {
-    return this.#facts;
+  get metadata(): ReadonlyMap<string, string> {
+    return this.#metadata;
   }
 
   get(kind: string, id: string): Record | undefined {
@@ -83,19 +83,19 @@ export class Disk implements DiskView {
   }
 
   /** One transaction. */
-  apply({ records, forget, facts, local = [] }: Changes): void {
+  apply({ records, forget, metadata, local = [] }: Changes): void {
     for (const record of records) this.#put(record);
     for (const record of local) this.#put(record);
     for (const key of forget) this.#remove(keyText(key));
-    for (const [name, value] of facts) {
-      if (value === null) this.#facts.delete(name);
-      else this.#facts.set(name, value);
+    for (const [name, value] of metadata) {
+      if (value === null) this.#metadata.delete(name);
+      else this.#metadata.set(name, value);
     }
   }
 
   image(): DiskImage {
     const rows = [...this.#rows].map(([key, { record }]) => [key, record] as const);
-    return { rows: new Map(rows), facts: new Map(this.#facts) };
+    return { rows: new Map(rows), metadata: new Map(this.#metadata) };
   }
 
   /** The smallest indexed set that holds everything the selection can meet. */
@@ -152,7 +152,7 @@ const INTERNAL: ReadonlySet<string> = new Set(['compromised-key', 'crl', 'node']
  * An image without one replicated record of kind `loses`. With `any`, `pick` also chooses the kind,
  * so that rare kinds are lost as often as common ones. The digest still includes the record.
  */
-export function damaged({ rows, facts }: DiskImage, pick: number, loses: string): DiskImage {
+export function damaged({ rows, metadata }: DiskImage, pick: number, loses: string): DiskImage {
   const replicated = [...rows.values()].filter((record) => !isLocal(record));
   const kinds = [...new Set(replicated.map(({ kind }) => kind))].sort();
   const chosen = loses === 'any' ? kinds[pick % kinds.length] : loses;
@@ -164,7 +164,7 @@ export function damaged({ rows, facts }: DiskImage, pick: number, loses: string)
   const lost = keys[index % keys.length];
   return {
     rows: new Map([...rows].filter(([key]) => key !== lost)),
-    facts,
+    metadata,
   };
 }
 

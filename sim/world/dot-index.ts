@@ -1,7 +1,7 @@
 // Records by the dot they carry: per origin a list sorted by number, for what a peer has not seen.
 // Invariant: `after` gives exactly the records held now, each once, by number.
 
-import type { Origin, Record } from '../../core/record/record.ts';
+import type { Origin, Record } from '../../core/crdt/record.ts';
 
 interface Log {
   /** Sorted by number; undefined where a record has moved on to another dot. */

@@ -15,19 +15,19 @@ export function signedLog(order: LogOrder): Input {
 }
 
 /** The file beside the key, which stays where it is when the database is another. */
-export class BesideKey {
+export class VoteFile {
   #text: string | undefined;
 
   /** After a commit, and before anybody knows of it. */
   write(changes: readonly Changes[]): void {
-    const last = changes.findLast(({ besideKey }) => besideKey !== undefined);
-    this.#text = last?.besideKey ?? this.#text;
+    const last = changes.findLast(({ sidecar }) => sidecar !== undefined);
+    this.#text = last?.sidecar ?? this.#text;
   }
 
   /** The policy as the host has it when a process starts. */
   read(policy: Policy): Policy {
     const { log } = policy;
     if (log === undefined || this.#text === undefined) return policy;
-    return { ...policy, log: { ...log, besideKey: this.#text } };
+    return { ...policy, log: { ...log, voteFile: this.#text } };
   }
 }

@@ -4,10 +4,10 @@
 // with what the disk holds.
 // Invariant: nothing of a process survives it but the disk.
 
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import { type Effect, goesAhead, type WebResponse } from '../../core/contract/effect.ts';
 import type { Command, Input } from '../../core/contract/input.ts';
 import type { Policy } from '../../core/contract/policy.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { Node } from '../../core/node.ts';
@@ -20,14 +20,14 @@ import { Connections } from './connections.ts';
 import { consult } from './consult.ts';
 import { Disk } from './disk.ts';
 import { EffectLog } from './effect-log.ts';
-import { BesideKey, signedLog } from './log-key.ts';
+import type { Environment } from './environment.ts';
+import { signedLog, VoteFile } from './log-key.ts';
 import { type Message, refusalOf } from './message.ts';
 import { momentKey } from './network.ts';
 import { changesOf, keysAtStart, type NodeKeys } from './node-keys.ts';
 import type { Changes, CrashPoint, DiskExchange } from './observation.ts';
 import { Peers } from './peers.ts';
 import { Rotation } from './rotation.ts';
-import type { Stage } from './stage.ts';
 import type { NodeView } from './world.ts';
 
 const COMMIT_TIME = stream('disk.commit');
@@ -49,14 +49,14 @@ export class Machine implements NodeView {
   id: string;
   policy: Policy;
   disk: Disk = new Disk();
-  readonly besideKey: BesideKey = new BesideKey();
+  readonly voteFile: VoteFile = new VoteFile();
   /** Commits and reads take so many times as long. */
   slowdown = 1;
   /** The next commit fails. */
   diskFails = false;
   /** It has joined, and nobody has taken it away. */
   mayRun = true;
-  readonly #stage: Stage;
+  readonly #env: Environment;
   #node: Node | undefined;
   #log!: EffectLog;
   #peers!: Peers;
@@ -73,12 +73,12 @@ export class Machine implements NodeView {
   #armed: ArmedCrash | undefined;
   #alarm!: Alarm;
 
-  constructor(stage: Stage, index: number, clock: NodeClock, policy: Policy) {
-    this.#stage = stage;
+  constructor(env: Environment, index: number, clock: NodeClock, policy: Policy) {
+    this.#env = env;
     this.index = index;
     this.clock = clock;
     this.policy = policy;
-    this.id = stage.nodeName(index);
+    this.id = env.nodeName(index);
   }
 
   get isUp(): boolean {
@@ -91,7 +91,7 @@ export class Machine implements NodeView {
 
   /** As it introduces itself. */
   get descriptor(): NodeDescriptor {
-    const url = `http://${this.#stage.nodeName(this.index)}`;
+    const url = `http://${this.#env.nodeName(this.index)}`;
     const { present: kem, madeMs } = this.keys;
     return { node: this.id, url, kem, certificate: 'Y2VydA', madeMs };
   }
@@ -111,7 +111,7 @@ export class Machine implements NodeView {
   }
 
   now(): Now {
-    return this.clock.now(this.#stage.queue.nowUs);
+    return this.clock.now(this.#env.queue.nowUs);
   }
 
   /** Starts a process on what the disk holds. */
@@ -120,23 +120,23 @@ export class Machine implements NodeView {
     const boot = ++this.#boot;
     const { id, disk, index } = this;
     this.#log = new EffectLog({
-      waits: this.#stage.build.waitsForDisk,
+      waits: this.#env.build.waitsForDisk,
       soon: (begin) => this.#later(TURN_US, begin),
       commit: (changes, durable) => this.#commit(changes, durable),
       perform: (effect) => this.#perform(effect),
       diesAt: (point) => this.#diesAt(point),
     });
-    this.#connections = new Connections(this.#stage, index, boot);
-    this.#peers = new Peers(this.#stage, index, boot, this, this.#connections);
-    const name = `${this.#stage.nodeName(index)}-${boot}`;
+    this.#connections = new Connections(this.#env, index, boot);
+    this.#peers = new Peers(this.#env, index, boot, this, this.#connections);
+    const name = `${this.#env.nodeName(index)}-${boot}`;
     this.#rotation = new Rotation(this, keysAtStart(disk, this.#rotation?.keys), name);
     const awake = (action: () => void): void => this.whenAwake(boot, action);
-    this.#alarm = new Alarm(this.#stage.queue, this.clock, awake, () => {
+    this.#alarm = new Alarm(this.#env.queue, this.clock, awake, () => {
       this.submit({ kind: 'tick' });
     });
-    const atUs = this.#stage.queue.nowUs;
-    this.#stage.observe({ kind: 'start', atUs, node: index, boot, id, disk });
-    this.#node = this.#stage.build.createNode(this, this.#stage);
+    const atUs = this.#env.queue.nowUs;
+    this.#env.observe({ kind: 'start', atUs, node: index, boot, id, disk });
+    this.#node = this.#env.build.createNode(this, this.#env);
     this.submit({ kind: 'boot' });
   }
 
@@ -172,14 +172,14 @@ export class Machine implements NodeView {
   replaceDisk(disk: Disk, how: DiskExchange, ofUs: number): void {
     assert(this.#node === undefined, 'the process is down');
     this.disk = disk;
-    const atUs = this.#stage.queue.nowUs;
-    this.#stage.observe({ kind: 'disk', atUs, node: this.index, how, disk, ofUs });
+    const atUs = this.#env.queue.nowUs;
+    this.#env.observe({ kind: 'disk', atUs, node: this.index, how, disk, ofUs });
   }
 
   reload(policy: Policy): void {
     this.policy = policy;
-    const peers = peersOf(this.index, this.#stage, true);
-    const change = { kind: 'configure', policy: this.besideKey.read(policy), peers } as const;
+    const peers = peersOf(this.index, this.#env, true);
+    const change = { kind: 'configure', policy: this.voteFile.read(policy), peers } as const;
     this.whenAwake(this.#boot, () => this.submit(change));
   }
 
@@ -187,7 +187,7 @@ export class Machine implements NodeView {
   receive(message: Message): void {
     if (this.#node === undefined) {
       const refusal = refusalOf(message.content);
-      if (refusal !== undefined) this.#stage.network.send(this.index, message.from, refusal);
+      if (refusal !== undefined) this.#env.network.send(this.index, message.from, refusal);
       return;
     }
     this.whenAwake(this.#boot, () => this.#take(message));
@@ -223,7 +223,7 @@ export class Machine implements NodeView {
   outdated(knownMs: number): void {
     this.#later(TURN_US, () => {
       this.#rotation!.run(({ status }) => {
-        if (status === 200) this.#stage.mark('a restored node got another key', this.index);
+        if (status === 200) this.#env.mark('a restored node got another key', this.index);
       }, knownMs);
     });
   }
@@ -232,8 +232,8 @@ export class Machine implements NodeView {
     const now = this.now();
     const effects = this.#guard(input, () => this.#node!.step(now, input));
     if (effects === undefined) return;
-    const { queue } = this.#stage;
-    this.#stage.observe({ kind: 'step', atUs: queue.nowUs, node: this.index, now, input, effects });
+    const { queue } = this.#env;
+    this.#env.observe({ kind: 'step', atUs: queue.nowUs, node: this.index, now, input, effects });
     for (let index = 0; index < effects.length; index++) {
       const effect = effects[index]!;
       if (this.#diesAt({ at: 'effect', index, next: effect.kind })) return;
@@ -247,7 +247,7 @@ export class Machine implements NodeView {
     try {
       return act();
     } catch (error) {
-      this.#stage.broken(this.index, occasion.kind, error);
+      this.#env.broken(this.index, occasion.kind, error);
       this.#end();
       return undefined;
     }
@@ -261,7 +261,7 @@ export class Machine implements NodeView {
       case 'issue':
       case 'validate': {
         const boot = this.#boot;
-        consult(this.#stage, this.index, effect, (result) => {
+        consult(this.#env, this.index, effect, (result) => {
           this.whenAwake(boot, () => {
             const input = this.#guard(effect, result);
             if (input !== undefined) this.submit(input);
@@ -273,7 +273,7 @@ export class Machine implements NodeView {
         this.#alarm.set(effect.monoMs);
         return;
       case 'mark':
-        this.#stage.mark(effect.name, this.index);
+        this.#env.mark(effect.name, this.index);
         return;
       default:
         if (goesAhead(effect)) this.#perform(effect);
@@ -283,8 +283,8 @@ export class Machine implements NodeView {
 
   /** An effect has left the log: everything before it is durable. */
   #perform(effect: Effect): void {
-    const { queue } = this.#stage;
-    this.#stage.observe({ kind: 'visible', atUs: queue.nowUs, node: this.index, effect });
+    const { queue } = this.#env;
+    this.#env.observe({ kind: 'visible', atUs: queue.nowUs, node: this.index, effect });
     switch (effect.kind) {
       case 'respond':
         this.#connections.respond(effect.request, effect.response);
@@ -292,12 +292,12 @@ export class Machine implements NodeView {
       case 'load':
         this.#load(effect);
         return;
-      case 'ask':
-      case 'introduce':
+      case 'send-sync':
+      case 'send-handshake':
       case 'relay':
       case 'redeem':
       case 'poll':
-      case 'tell':
+      case 'reply':
       case 'members':
         this.#peers.perform(effect);
         return;
@@ -305,7 +305,7 @@ export class Machine implements NodeView {
         this.submit(signedLog(effect.order));
         return;
       case 'build-crl': {
-        const der = this.#stage.buildCrl(this, effect);
+        const der = this.#env.buildCrl(this, effect);
         const { ca, number } = effect;
         this.#later(LIST_US, () => this.submit({ kind: 'crl-built', ca, number, der }));
       }
@@ -314,9 +314,9 @@ export class Machine implements NodeView {
 
   #commit(changes: readonly Changes[], durable: () => void): void {
     const records = changes.reduce((sum, change) => sum + change.records.length, 0);
-    const meanUs = this.#stage.options.diskUs + RECORD_US * records;
+    const meanUs = this.#env.options.diskUs + RECORD_US * records;
     const boot = this.#boot;
-    this.#stage.queue.add(this.#stage.queue.nowUs + this.#diskTime(meanUs, COMMIT_TIME), () => {
+    this.#env.queue.add(this.#env.queue.nowUs + this.#diskTime(meanUs, COMMIT_TIME), () => {
       if (this.#boot !== boot || this.#node === undefined) return;
       if (this.diskFails) {
         this.diskFails = false;
@@ -324,9 +324,9 @@ export class Machine implements NodeView {
         return;
       }
       for (const change of changes) this.disk.apply(change);
-      this.besideKey.write(changes);
-      const { nowUs } = this.#stage.queue;
-      this.#stage.observe({ kind: 'durable', atUs: nowUs, node: this.index, changes });
+      this.voteFile.write(changes);
+      const { nowUs } = this.#env.queue;
+      this.#env.observe({ kind: 'durable', atUs: nowUs, node: this.index, changes });
       this.whenAwake(boot, durable);
     });
   }
@@ -334,7 +334,7 @@ export class Machine implements NodeView {
   /** Reads now, tells later. */
   #load(effect: Extract<Effect, { kind: 'load' }>): void {
     const loaded = this.disk.read(effect);
-    const delayUs = this.#diskTime(this.#stage.options.readUs, READ_TIME);
+    const delayUs = this.#diskTime(this.#env.options.readUs, READ_TIME);
     this.#later(delayUs, () => this.submit({ kind: 'loaded', load: effect.load, loaded }));
   }
 
@@ -349,7 +349,7 @@ export class Machine implements NodeView {
 
   /** Does something of this process later, if it is still there. */
   #later(delayUs: number, action: () => void): void {
-    const [boot, { queue }] = [this.#boot, this.#stage];
+    const [boot, { queue }] = [this.#boot, this.#env];
     queue.add(queue.nowUs + delayUs, () => this.whenAwake(boot, action));
   }
 
@@ -361,7 +361,7 @@ export class Machine implements NodeView {
   }
 
   #diskTime(meanUs: number, of: number): number {
-    const { draws, queue } = this.#stage;
+    const { draws, queue } = this.#env;
     const least = meanUs >> 1;
     const rest = draws.exponential(meanUs - least, of, this.index, momentKey(queue.nowUs));
     return (least + rest) * this.slowdown;
@@ -380,9 +380,9 @@ export class Machine implements NodeView {
   #die(how: { readonly kind: 'crash'; readonly point: CrashPoint } | Stop): void {
     const lost = this.#log.unsynced;
     const downUs = this.#armed?.downUs ?? 0;
-    this.#stage.observe({ ...how, atUs: this.#stage.queue.nowUs, node: this.index, lost });
+    this.#env.observe({ ...how, atUs: this.#env.queue.nowUs, node: this.index, lost });
     this.#end();
-    this.#stage.died(this.index, downUs);
+    this.#env.died(this.index, downUs);
   }
 
   /** Everything volatile is gone; open connections break. */

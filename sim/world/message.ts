@@ -1,9 +1,9 @@
 // What travels over the simulated network. Endpoints: node 3 is 3, client 3 is CLIENTS + 3.
 // Invariant: plain data; `id` counts every message of a run.
 
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { Command, WebRequest } from '../../core/contract/input.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Endpoint } from '../plan/plan.ts';
 

@@ -4,7 +4,7 @@ import { Draws } from '../lib/prng.ts';
 import { Queue } from '../lib/queue.ts';
 import { type Options, quiet } from '../plan/options.ts';
 import type { LinkDecision, PartitionDecision } from '../plan/plan.ts';
-import { Liars } from './liar.ts';
+import { Liars } from './byzantine.ts';
 import type { Message } from './message.ts';
 import { Network } from './network.ts';
 import type { Observation } from './observation.ts';

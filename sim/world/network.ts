@@ -9,7 +9,7 @@ import type { Queue } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
 import type { LinkDecision, PartitionDecision } from '../plan/plan.ts';
 import { CLIENTS, type Endpoint } from '../plan/plan.ts';
-import type { Liars } from './liar.ts';
+import type { Liars } from './byzantine.ts';
 import type { Content, Message } from './message.ts';
 import type { Observation } from './observation.ts';
 

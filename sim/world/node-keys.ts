@@ -17,8 +17,8 @@ export interface NodeKeys {
   readonly madeMs: number;
 }
 
-function keysOn(facts: ReadonlyMap<string, string>): NodeKeys {
-  const fact = facts.get(FACT);
+function keysOn(metadata: ReadonlyMap<string, string>): NodeKeys {
+  const fact = metadata.get(FACT);
   if (fact === undefined) return FIRST;
   const [present = '', before = '', madeMs = ''] = fact.split(SEPARATOR);
   return { present, before, madeMs: Number(madeMs) };
@@ -26,13 +26,13 @@ function keysOn(facts: ReadonlyMap<string, string>): NodeKeys {
 
 /** What has them on a disk. */
 export function changesOf({ present, before, madeMs }: NodeKeys): Changes {
-  const facts = new Map([[FACT, [present, before, madeMs].join(SEPARATOR)]]);
-  return { records: [], forget: [], facts };
+  const metadata = new Map([[FACT, [present, before, madeMs].join(SEPARATOR)]]);
+  return { records: [], forget: [], metadata };
 }
 
 /** Of the process that begins now. A disk that comes up empty keeps the id of its node, and so keys. */
 export function keysAtStart(disk: Disk, former: NodeKeys | undefined): NodeKeys {
-  if (disk.facts.size > 0 || former === undefined) return keysOn(disk.facts);
+  if (disk.metadata.size > 0 || former === undefined) return keysOn(disk.metadata);
   disk.apply(changesOf(former));
   return former;
 }

@@ -11,16 +11,16 @@
 
 import type { Effect, RangeQuery, WebResponse } from '../../core/contract/effect.ts';
 import type { Input, WebRequest } from '../../core/contract/input.ts';
+import type { Selection } from '../../core/crdt/columns.ts';
+import type { Record, RecordKey } from '../../core/crdt/record.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { Selection } from '../../core/record/columns.ts';
-import type { Record, RecordKey } from '../../core/record/record.ts';
 import type { Decision } from '../plan/plan.ts';
 import type { Message } from './message.ts';
 
 /** A disk as others may see it. */
 export interface DiskView {
   readonly size: number;
-  readonly facts: ReadonlyMap<string, string>;
+  readonly metadata: ReadonlyMap<string, string>;
   get(kind: string, id: string): Record | undefined;
   /** All records, in no order that means anything but the same in every run. */
   records(): IterableIterator<Record>;
@@ -34,11 +34,11 @@ export interface DiskView {
 export interface Changes {
   readonly records: readonly Record[];
   readonly forget: readonly RecordKey[];
-  readonly facts: ReadonlyMap<string, string | null>;
+  readonly metadata: ReadonlyMap<string, string | null>;
   /** Records that a node keeps for itself. */
   readonly local?: readonly Record[];
   /** What the file beside the log's key says from then on. */
-  readonly besideKey?: string | undefined;
+  readonly sidecar?: string | undefined;
 }
 
 /** Everything between two faults that stop a process: where it was when it died. */

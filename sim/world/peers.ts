@@ -2,17 +2,17 @@
 // silence that a timeout ends, or as a refusal; asks of others are answered.
 // Invariant: every ask of the node ends once, with `told` or `unreachable`.
 
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { Input, Unanswered } from '../../core/contract/input.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Timer } from '../lib/queue.ts';
 import type { Endpoint } from '../plan/plan.ts';
+import { Admission } from './admission.ts';
 import type { Connections } from './connections.ts';
-import { Door } from './door.ts';
+import type { Environment } from './environment.ts';
 import type { Content } from './message.ts';
 import { type NodeKeys, opens } from './node-keys.ts';
-import type { Stage } from './stage.ts';
 
 /** The process that talks. */
 export interface Talker {
@@ -35,14 +35,14 @@ interface Owed {
 }
 
 /** Asks of others that may wait for their answer; the oldest is forgotten. */
-const MOST_OWED = 1000;
+const MAX_OWED = 1000;
 /** What is handed on is given up sooner than an exchange. */
 const RELAY_MS = 5000;
 const MS = 1000;
 const URL_PREFIX = 'http://';
 
 export class Peers {
-  readonly #stage: Stage;
+  readonly #env: Environment;
   readonly #index: number;
   readonly #boot: number;
   readonly #talker: Talker;
@@ -52,12 +52,18 @@ export class Peers {
   readonly #owed = new Map<number, Owed>();
   /** Requests that others have handed on: each is taken once, however often it arrives. */
   readonly #taken = new Set<string>();
-  readonly #door = new Door();
+  readonly #door = new Admission();
   #exchanges = 0;
   #asks = 0;
 
-  constructor(stage: Stage, index: number, boot: number, talker: Talker, connections: Connections) {
-    this.#stage = stage;
+  constructor(
+    env: Environment,
+    index: number,
+    boot: number,
+    talker: Talker,
+    connections: Connections,
+  ) {
+    this.#env = env;
     this.#index = index;
     this.#boot = boot;
     this.#talker = talker;
@@ -67,11 +73,11 @@ export class Peers {
   perform(
     effect: Extract<
       Effect,
-      { kind: 'ask' | 'introduce' | 'relay' | 'redeem' | 'poll' | 'tell' | 'members' }
+      { kind: 'send-sync' | 'send-handshake' | 'relay' | 'redeem' | 'poll' | 'reply' | 'members' }
     >,
   ): void {
-    if (effect.kind === 'ask') this.#ask(effect.peer, effect.url, effect.ask, effect.push);
-    else if (effect.kind === 'introduce') this.#introduce(effect.url);
+    if (effect.kind === 'send-sync') this.#ask(effect.peer, effect.url, effect.ask, effect.push);
+    else if (effect.kind === 'send-handshake') this.#introduce(effect.url);
     else if (effect.kind === 'relay') this.#relay(effect);
     else if (effect.kind === 'redeem') this.#redeem(effect);
     else if (effect.kind === 'poll') this.#poll(effect);
@@ -93,9 +99,9 @@ export class Peers {
   }
 
   #introduce(url: string): void {
-    const exchange = this.#open({ kind: 'unintroduced', url, reason: 'no answer' });
+    const exchange = this.#open({ kind: 'handshake-failed', url, reason: 'no answer' });
     const { descriptor } = this.#talker;
-    const knownMs = this.#door.keyMadeMs(this.#stage.idOf(this.#at(url)));
+    const knownMs = this.#door.keyMadeMs(this.#env.idOf(this.#at(url)));
     this.#send(url, { kind: 'introduce', exchange, boot: this.#boot, descriptor, knownMs });
   }
 
@@ -107,7 +113,7 @@ export class Peers {
     const isSame = given?.target === target && given.body === body;
     const plain = { method: 'POST', target, contentType: 'application/jose+json', body };
     const web = isSame ? given : plain;
-    const toBoot = this.#stage.bootOf(this.#at(url));
+    const toBoot = this.#env.bootOf(this.#at(url));
     const call = { exchange, boot: this.#boot, toBoot, web, isSpent, issuedMs } as const;
     this.#send(url, { kind: 'relay', ...call });
   }
@@ -135,13 +141,13 @@ export class Peers {
     if (owed === undefined) return;
     this.#owed.delete(exchange);
     const { kind, to, exchange: theirs, boot } = owed;
-    this.#stage.network.send(this.#index, to, {
+    this.#env.network.send(this.#index, to, {
       kind: 'page',
       exchange: theirs,
       boot,
       page,
       issuedMs: this.#talker.wallMs(),
-      sealedTo: kind === 'ask' ? this.#door.keyOf(this.#stage.idOf(to)) : null,
+      sealedTo: kind === 'ask' ? this.#door.keyOf(this.#env.idOf(to)) : null,
     });
   }
 
@@ -173,13 +179,13 @@ export class Peers {
     const { exchange: theirs, boot, ask } = content;
     // A redemption goes with a key of its own, which this process has when it has heard of the sender.
     if (this.#refusesCall(to, content.kind === 'ask' ? content.sealedTo : null, content.issuedMs)) {
-      this.#stage.network.send(this.#index, to, { kind: 'unreachable', exchange: theirs, boot });
+      this.#env.network.send(this.#index, to, { kind: 'unreachable', exchange: theirs, boot });
       return;
     }
     const exchange = this.#owe({ kind: content.kind, to, exchange: theirs, boot });
-    const from = this.#stage.idOf(to);
+    const from = this.#env.idOf(to);
     if (content.kind === 'ask') {
-      this.#talker.submit({ kind: 'asked', exchange, from, ask, push: content.push });
+      this.#talker.submit({ kind: 'sync-request', exchange, from, ask, push: content.push });
     } else {
       const nonces = [content.nonce];
       this.#talker.submit({ kind: 'redeem-asked', exchange, from, nonces, ask });
@@ -189,7 +195,7 @@ export class Peers {
   #owe(owed: Owed): number {
     const exchange = ++this.#exchanges;
     this.#owed.set(exchange, owed);
-    if (this.#owed.size > MOST_OWED) this.#owed.delete(this.#owed.keys().next().value!);
+    if (this.#owed.size > MAX_OWED) this.#owed.delete(this.#owed.keys().next().value!);
     return exchange;
   }
 
@@ -197,15 +203,15 @@ export class Peers {
     to: Endpoint,
     { peer, exchange: theirs, boot, question, issuedMs }: Extract<Content, { kind: 'poll' }>,
   ): void {
-    const { network, options } = this.#stage;
-    const isOther = peer !== this.#stage.idOf(this.#index);
+    const { network, options } = this.#env;
+    const isOther = peer !== this.#env.idOf(this.#index);
     if (isOther || this.#refusesCall(to, null, issuedMs)) {
       network.send(this.#index, to, { kind: 'unreachable', exchange: theirs, boot });
     } else if (this.#index < options.older) {
       network.send(this.#index, to, { kind: 'misunderstood', exchange: theirs, boot });
     } else {
       const exchange = this.#owe({ kind: 'poll', to, exchange: theirs, boot });
-      this.#talker.submit({ kind: 'poll-asked', exchange, from: this.#stage.idOf(to), question });
+      this.#talker.submit({ kind: 'poll-asked', exchange, from: this.#env.idOf(to), question });
     }
   }
 
@@ -213,13 +219,13 @@ export class Peers {
     to: Endpoint,
     { exchange, boot, toBoot, web, isSpent, issuedMs }: Extract<Content, { kind: 'relay' }>,
   ): void {
-    const { network } = this.#stage;
+    const { network } = this.#env;
     const answer = (said: WebResponse | 'not understood'): void => {
       const ownMs = this.#talker.wallMs();
       const content = { kind: 'relayed', exchange, boot, answer: said, issuedMs: ownMs } as const;
       network.send(this.#index, to, content);
     };
-    const { older } = this.#stage.options;
+    const { older } = this.#env.options;
     const name = `${to} ${boot} ${exchange}`;
     if (this.#taken.has(name)) return;
     if (toBoot !== this.#boot || this.#refusesCall(to, null, issuedMs)) {
@@ -227,7 +233,7 @@ export class Peers {
     } else if (this.#index < older || to < older) answer('not understood');
     else {
       this.#taken.add(name);
-      const via = { from: this.#stage.idOf(to), isSpent };
+      const via = { from: this.#env.idOf(to), isSpent };
       this.#talker.submit(this.#connections.take(web, via, answer));
     }
   }
@@ -254,17 +260,17 @@ export class Peers {
     this.#hearOfSelf(knownMs);
     const laterMs = this.#door.keyMadeMs(descriptor.node);
     const own = { descriptor: this.#talker.descriptor, knownMs: laterMs };
-    this.#stage.network.send(this.#index, from, { kind: 'introduction', exchange, boot, ...own });
+    this.#env.network.send(this.#index, from, { kind: 'introduction', exchange, boot, ...own });
     if (laterMs > descriptor.madeMs) return;
-    this.#talker.submit({ kind: 'introduced', url: null, descriptor });
+    this.#talker.submit({ kind: 'handshake', url: null, descriptor });
   }
 
   #takeAnswer({ exchange, descriptor, knownMs }: Extract<Content, { kind: 'introduction' }>): void {
     const failure = this.#end(exchange);
-    if (failure?.kind !== 'unintroduced') return;
+    if (failure?.kind !== 'handshake-failed') return;
     this.#hearOfSelf(knownMs);
     if (this.#door.keyMadeMs(descriptor.node) > descriptor.madeMs) this.#talker.submit(failure);
-    else this.#talker.submit({ kind: 'introduced', url: failure.url, descriptor });
+    else this.#talker.submit({ kind: 'handshake', url: failure.url, descriptor });
   }
 
   #hearOfSelf(knownMs: number): void {
@@ -281,32 +287,32 @@ export class Peers {
     }
     const failure = this.#end(exchange);
     if (failure?.kind === 'unreachable') {
-      this.#talker.submit({ kind: 'told', from: failure.peer, page });
+      this.#talker.submit({ kind: 'sync-response', from: failure.peer, page });
     } else if (failure?.kind === 'unpolled') {
       const { peer, question } = failure;
       this.#talker.submit({ kind: 'polled', from: peer, question, answer: page });
     } else if (failure?.kind === 'unredeemed') {
       const { request } = failure;
-      const sender = this.#stage.idOf(from);
+      const sender = this.#env.idOf(from);
       this.#talker.submit({ kind: 'redeemed', request, from: sender, answer: page });
     }
   }
 
   #refusesCall(from: Endpoint, sealedTo: string | null, issuedMs: number): boolean {
-    const isLeaving = this.#door.isLeaving(this.#stage.idOf(from));
+    const isLeaving = this.#door.isLeaving(this.#env.idOf(from));
     return isLeaving || this.#refuses(from, sealedTo, issuedMs);
   }
 
   /** Refused, as the channel does it: loudly, and nothing of the message is merged. */
   #refuses(from: Endpoint, sealedTo: string | null, issuedMs: number): boolean {
-    const { options } = this.#stage;
+    const { options } = this.#env;
     const isReadable = sealedTo === null || opens(this.#talker.keys, sealedTo);
     const skewMs = issuedMs - this.#talker.wallMs();
     const toleranceMs = options.clockToleranceSecs * 1000;
-    const sender = this.#stage.idOf(from);
+    const sender = this.#env.idOf(from);
     const refusal = this.#door.refusal(sender, isReadable, skewMs, toleranceMs);
     if (refusal !== undefined) {
-      this.#stage.mark(`a message was refused: ${refusal}`, this.#index);
+      this.#env.mark(`a message was refused: ${refusal}`, this.#index);
     }
     return refusal !== undefined;
   }
@@ -318,8 +324,8 @@ export class Peers {
     this.#talker.submit(isTold ? { ...failure, why } : failure);
   }
 
-  #open(failure: Input, patienceMs: number = this.#stage.options.exchangeTimeoutMs): number {
-    const { queue } = this.#stage;
+  #open(failure: Input, patienceMs: number = this.#env.options.exchangeTimeoutMs): number {
+    const { queue } = this.#env;
     const exchange = ++this.#asks;
     const deadlineUs = queue.nowUs + patienceMs * MS;
     const timer = queue.add(deadlineUs, () =>
@@ -337,10 +343,10 @@ export class Peers {
   }
 
   #send(url: string, content: Content): void {
-    this.#stage.network.send(this.#index, this.#at(url), content);
+    this.#env.network.send(this.#index, this.#at(url), content);
   }
 
   #at(url: string): Endpoint {
-    return this.#stage.nodeIndex(url.slice(URL_PREFIX.length));
+    return this.#env.nodeIndex(url.slice(URL_PREFIX.length));
   }
 }

@@ -68,5 +68,5 @@ export function reloaded(
 
 /** Somebody has made the external account keys of this node anew, and of no other. */
 function withOtherSecrets({ eabKeys }: Policy): Policy['eabKeys'] {
-  return new Map([...eabKeys].map(([kid, secret]) => [kid, secret.map((octet) => octet + 1)]));
+  return new Map([...eabKeys].map(([kid, secret]) => [kid, secret.map((byte) => byte + 1)]));
 }

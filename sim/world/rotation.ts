@@ -4,10 +4,10 @@
 // Invariant: one rotation at a time; a process that dies half-way has the new key after its next
 // start, or the old one and nobody has heard of another.
 
-import type { NodeDescriptor } from '../../core/contract/descriptor.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { Command } from '../../core/contract/input.ts';
-import { refusal } from '../../core/step/command-answer.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
+import { refusal } from '../../core/runtime/result.ts';
 import type { NodeKeys } from './node-keys.ts';
 
 /** What a rotation needs of its machine. */

@@ -8,7 +8,7 @@ import type { OrderRules, Rules } from '../../core/contract/rules.ts';
 import { cheapCrypto, clientKey } from '../lib/crypto.ts';
 
 /** Names that several clients order, and one of which nobody may have from the beginning on. */
-const MOST_SHARED = 6;
+const MAX_SHARED = 6;
 /** Clients behind one address. */
 const NEIGHBOURS = 4;
 
@@ -62,7 +62,7 @@ export function addressOf(client: number): string {
 }
 
 function closed(count: number): { readonly dns: readonly string[] } {
-  const names = Array.from({ length: Math.min(count, MOST_SHARED) }, (_, at) => at);
+  const names = Array.from({ length: Math.min(count, MAX_SHARED) }, (_, at) => at);
   return { dns: names.map((at) => `shared-${at}.example`) };
 }
 

@@ -6,14 +6,14 @@ import type { Command, WebRequest } from '../../core/contract/input.ts';
 import type { IssueResult } from '../../core/contract/issuance.ts';
 import type { Policy } from '../../core/contract/policy.ts';
 import type { ValidationRequest, ValidationResult } from '../../core/contract/validation.ts';
+import type { KeyedHash } from '../../core/crdt/digest.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { KeyedHash } from '../../core/replica/digest.ts';
 import type { SimCrypto } from '../lib/crypto.ts';
 import type { Draws } from '../lib/prng.ts';
 import type { Timer } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
 import type { Decision } from '../plan/plan.ts';
-import type { BesideKey } from './log-key.ts';
+import type { VoteFile } from './log-key.ts';
 import type { DiskView, Observation, Phase, Reply } from './observation.ts';
 
 /** One machine as it can be seen from outside. */
@@ -30,7 +30,7 @@ export interface NodeView {
   readonly boot: number;
   readonly policy: Policy;
   /** The file beside the key of the issuance log, which no restore takes back. */
-  readonly besideKey: Pick<BesideKey, 'read'>;
+  readonly voteFile: Pick<VoteFile, 'read'>;
   /** The node's own clocks. */
   now(): Now;
 }

@@ -12,7 +12,7 @@ function grown(early: readonly string[], late: readonly string[]): Cluster {
   cluster.run(40);
   issue(cluster.rig('a'), 'early.example.com');
   cluster.run(6);
-  cluster.mend();
+  cluster.heal();
   cluster.run(40);
   issue(cluster.rig('a'), 'late.example.com');
   cluster.run(6);
@@ -20,8 +20,8 @@ function grown(early: readonly string[], late: readonly string[]): Cluster {
 }
 
 export function empty(cluster: Cluster, node: string): void {
-  const besideKey = cluster.rig(node).besideKey!;
-  cluster.restart(node, { policy: { log: { ...LOG, besideKey } } });
+  const voteFile = cluster.rig(node).voteFile!;
+  cluster.restart(node, { policy: { log: { ...LOG, voteFile: voteFile } } });
 }
 
 /** All `count` voters of an early batch lose their databases, and must learn it from later members. */

@@ -50,11 +50,11 @@ export const ENVELOPE: readonly Row[] = [
     return scene.jws({ signature: ['AAAA'] });
   }),
   row('an empty signature', 'malformed', /"signature" is empty/, (s) => s.jws({ signature: '' })),
-  row('a signature of one octet', 'malformed', /not verify/, (s) => s.jws({ signature: 'AA' })),
+  row('a signature of one byte', 'malformed', /not verify/, (s) => s.jws({ signature: 'AA' })),
   row('a signature of zeros', 'malformed', /not verify/, (s) =>
     s.jws({ signature: 'A'.repeat(86) }),
   ),
-  row('a signature of 48,000 octets', 'malformed', /not verify/, (scene) => {
+  row('a signature of 48,000 bytes', 'malformed', /not verify/, (scene) => {
     return scene.jws({ signature: 'A'.repeat(64_000) });
   }),
   row('padding behind the payload', 'malformed', /"payload" is not unpadded/, (scene) => {

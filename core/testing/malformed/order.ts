@@ -188,7 +188,7 @@ const CSR: readonly Row[] = [
   row('a csr with padding', 'malformed', /must be DER in unpadded base64url/, csr('AAA=')),
   row('a csr in PEM', 'badCSR', /is PEM/, csr('-----BEGIN CERTIFICATE REQUEST-----')),
   row('an empty csr', 'badCSR', /not what the test CA reads/, csr('')),
-  row('octets that are no csr', 'badCSR', /not what the test CA reads/, csr('MAAA')),
+  row('bytes that are no csr', 'badCSR', /not what the test CA reads/, csr('MAAA')),
   row('a csr that is too large', 'badCSR', /too large/, csr('A'.repeat(LIMITS.csrLength + 4))),
   row('a csr without names', 'badCSR', /missing dns:ready/, named()),
   row('a csr for another name', 'badCSR', /unexpected dns:/, named('other.example.com')),

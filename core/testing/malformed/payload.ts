@@ -279,7 +279,7 @@ const REVOCATION: readonly Row[] = [
     revocation({ certificate: '' }),
   ),
   row(
-    'octets that are no certificate',
+    'bytes that are no certificate',
     'malformed',
     /not a valid certificate/,
     revocation({ certificate: 'AAAA' }),

@@ -1,5 +1,5 @@
 // What messages cost: `node dist/io/channel/testing/measure.js`. Prints, for pages of several sizes,
-// octets and milliseconds of each step, and the time of a redemption there and back.
+// bytes and milliseconds of each step, and the time of a redemption there and back.
 
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { toBase64, toBase64Url } from '../../../core/lib/bytes.ts';
@@ -13,8 +13,8 @@ import { openChannel } from '../open-channel.ts';
 const LIMITS = {
   skewToleranceMs: 60_000,
   maxAgeMs: 60_000,
-  sealedOctets: 64_000_000,
-  inflatedOctets: 64_000_000,
+  sealedBytes: 64_000_000,
+  inflatedBytes: 64_000_000,
 };
 
 async function main(): Promise<void> {
@@ -43,7 +43,7 @@ interface Costs {
   readonly openMs: number;
   /** Of the whole process less its threads' waiting: what the main thread itself spent. */
   readonly mainMs: number;
-  readonly octets: number;
+  readonly bytes: number;
 }
 
 async function exchange(alice: Channel, bob: Channel, page: Json): Promise<Costs> {
@@ -55,8 +55,8 @@ async function exchange(alice: Channel, bob: Channel, page: Json): Promise<Costs
   const opened = performance.now();
   const mainMs = performance.eventLoopUtilization(before).active;
   await alice.openAnswer(sent, bob.node, await bob.sealAnswer(asked, null));
-  const octets = sent.body.length;
-  return { sealMs: sealed - start, openMs: opened - sealed, mainMs, octets };
+  const bytes = sent.body.length;
+  return { sealMs: sealed - start, openMs: opened - sealed, mainMs, bytes };
 }
 
 async function report(alice: Channel, bob: Channel, name: string, page: Json): Promise<void> {
@@ -64,9 +64,9 @@ async function report(alice: Channel, bob: Channel, name: string, page: Json): P
   for (let run = 0; run < 25; run++) runs.push(await exchange(alice, bob, page));
   const median = (of: keyof Costs): number => runs.map((run) => run[of]).sort((a, b) => a - b)[12]!;
   const cbor = encode(page).length;
-  const perRecord = (median('octets') / (page as readonly Json[]).length).toFixed(0);
+  const perRecord = (median('bytes') / (page as readonly Json[]).length).toFixed(0);
   console.log(
-    `${name}: ${cbor} octets of CBOR, ${median('octets')} sealed (${perRecord} a record); ` +
+    `${name}: ${cbor} bytes of CBOR, ${median('bytes')} sealed (${perRecord} a record); ` +
       `seal ${median('sealMs').toFixed(2)} ms, open ${median('openMs').toFixed(2)} ms, ` +
       `both on the main thread ${median('mainMs').toFixed(2)} ms`,
   );
@@ -75,7 +75,7 @@ async function report(alice: Channel, bob: Channel, name: string, page: Json): P
 async function reportRedemptions(alice: Channel, bob: Channel): Promise<void> {
   const count = 5_000;
   let start = 0;
-  let octets = 0;
+  let bytes = 0;
   for (let i = -count; i < count; i++) {
     if (i === 0) start = performance.now();
     const sent = await alice.sealFast(bob.node, {
@@ -87,10 +87,10 @@ async function reportRedemptions(alice: Channel, bob: Channel): Promise<void> {
     const json = { verdicts: [{ verdict: 'spent', upTo: null }], page: null };
     const body = await bob.sealFastAnswer(asked, { json });
     await alice.openFastAnswer(sent, bob.node, body);
-    octets = sent.body.length + body.length;
+    bytes = sent.body.length + body.length;
   }
   const us = ((performance.now() - start) / count) * 1000;
-  console.log(`redemption there and back: ${us.toFixed(0)} µs in all, ${octets} octets`);
+  console.log(`redemption there and back: ${us.toFixed(0)} µs in all, ${bytes} bytes`);
 }
 
 /** As issuances leave them: authorizations, orders and certificates in equal parts. */
@@ -152,8 +152,8 @@ function certificateFor(issuance: number): Uint8Array {
   return makeNodeCertificate({ ...content, madeMs: 1_795_661_673_000 }, privateKey);
 }
 
-function id(octets: number): string {
-  return toBase64Url(randomBytes(octets));
+function id(bytes: number): string {
+  return toBase64Url(randomBytes(bytes));
 }
 
 await main();

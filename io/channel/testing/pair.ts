@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import * as assert from 'uvu/assert';
-import type { NodeDescriptor } from '../../../core/contract/descriptor.ts';
+import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
 import { makeNodeKeys, type NodeKeys } from '../../identity/node-keys.ts';
 import type { Asked, Channel, ChannelLimits, FastAsked, FastCall } from '../channel.ts';
 import { openChannel } from '../open-channel.ts';
@@ -13,8 +13,8 @@ const SECRET = new Uint8Array(randomBytes(32));
 export const LIMITS = {
   skewToleranceMs: 30_000,
   maxAgeMs: 30_000,
-  sealedOctets: 4_000_000,
-  inflatedOctets: 8_000_000,
+  sealedBytes: 4_000_000,
+  inflatedBytes: 8_000_000,
 };
 export const [ALICE, BOB, EVE, STRANGER] = ['alice', 'bob', 'eve', 'stranger'].map((name) => {
   return makeNodeKeys(`http://${name}.test`, NOW);

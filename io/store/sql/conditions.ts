@@ -3,7 +3,7 @@
 // words are of a closed set; so the number of distinct statements is bounded. Never here: values
 // inside SQL other than those words.
 
-import type { Selection } from '../../../core/record/columns.ts';
+import type { Selection } from '../../../core/crdt/columns.ts';
 import { INDEXED_STATES } from './tables.ts';
 
 /** Columns in the order in which `recordOf` takes them. */

@@ -36,7 +36,7 @@ import {
 
 const KEEP_ALIVE_MS = 10_000;
 /** A statement carries some MiB, and one record may have as many. */
-const LEAST_PACKET_BYTES = 16_777_216;
+const MIN_PACKET_BYTES = 16_777_216;
 const OLDEST_VERSION = [10, 5] as const;
 const NO_TLS = /ssl not enabled|does not support SSL/i;
 
@@ -232,7 +232,7 @@ async function setUp(
       'set innodb_flush_log_at_trx_commit = 1 on the server, and sync_binlog = 1 if log_bin is on';
     throw unfit(server, 'the server does not sync commits to disk', remedy);
   }
-  if (Number(packet) < LEAST_PACKET_BYTES) {
+  if (Number(packet) < MIN_PACKET_BYTES) {
     throw unfit(server, 'max_allowed_packet is too small', 'set it to 16M or more on the server');
   }
   if (Number(readOnly) === 1) {

@@ -3,8 +3,8 @@
 // Invariant: texts compare bytewise (utf8mb4_nopad_bin).
 
 import type { Connection } from 'mariadb';
-import type { Selection } from '../../../core/record/columns.ts';
-import type { RecordKey } from '../../../core/record/record.ts';
+import type { Selection } from '../../../core/crdt/columns.ts';
+import type { RecordKey } from '../../../core/crdt/record.ts';
 import type { DatabaseServer } from '../../config/setting/database-url.ts';
 import { type Cell, type FoundRow, ROW_CELLS, TERM_CELLS } from '../row.ts';
 import type { Store } from '../store.ts';

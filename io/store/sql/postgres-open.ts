@@ -27,7 +27,7 @@ const OLDEST_VERSION = 120_000;
 const HAS_IDLE_TIMEOUT = 140_000;
 const NO_TLS = 'The server does not support SSL connections';
 /** As libpq, which has no bound: the server is one that the operator named. */
-const MOST_SCRAM_ITERATIONS = 10_000_000;
+const MAX_SCRAM_ITERATIONS = 10_000_000;
 
 // SQLSTATE, PostgreSQL's appendix A.
 const REMEDIES: { readonly [code: string]: string } = {
@@ -174,7 +174,7 @@ async function connectWith(
     keepAlive: true,
     keepAliveInitialDelayMillis: KEEP_ALIVE_MS,
     application_name: 'akamu',
-    scramMaxIterations: MOST_SCRAM_ITERATIONS,
+    scramMaxIterations: MAX_SCRAM_ITERATIONS,
     user: user ?? process.env['PGUSER'] ?? userInfo().username,
     ...(password !== undefined && { password }),
     ...(options !== undefined && { options }),

@@ -3,8 +3,8 @@
 // Invariant: texts compare bytewise (COLLATE "C").
 
 import type pg from 'pg';
-import type { Selection } from '../../../core/record/columns.ts';
-import type { RecordKey } from '../../../core/record/record.ts';
+import type { Selection } from '../../../core/crdt/columns.ts';
+import type { RecordKey } from '../../../core/crdt/record.ts';
 import type { DatabaseServer } from '../../config/setting/database-url.ts';
 import { type Cell, type FoundRow, ROW_CELLS, type Row, TERM_CELLS, type TermRow } from '../row.ts';
 import type { Store } from '../store.ts';
@@ -22,7 +22,7 @@ import {
 } from './session.ts';
 import { INDEXED_CHARACTERS } from './tables.ts';
 
-const MOST_ROWS = 10_000;
+const MAX_ROWS = 10_000;
 
 // Each part takes arrays, one for each column, as its parameters.
 const WRITE = `INSERT INTO records
@@ -79,7 +79,7 @@ class PostgresSession implements Session {
   }
 
   async commit(changes: Changes): Promise<void> {
-    const [first = [], ...others] = partsOf(changes.rows, MOST_ROWS, sizeOf);
+    const [first = [], ...others] = partsOf(changes.rows, MAX_ROWS, sizeOf);
     if (others.length === 0) {
       await this.#write({ ...changes, rows: first });
       return;

@@ -2,10 +2,10 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Selection } from '../../../core/crdt/columns.ts';
+import type { Record } from '../../../core/crdt/record.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
-import type { Selection } from '../../../core/record/columns.ts';
-import type { Record } from '../../../core/record/record.ts';
 import { type Cell, rowOf } from '../row.ts';
 import type { StoreError } from '../store.ts';
 import { MIGRATIONS, type Migration } from './schema.ts';

@@ -1,14 +1,14 @@
-// The table in which operators find records by what is no column of theirs (core/record/search-terms.ts
+// The table in which operators find records by what is no column of theirs (core/object/search-terms.ts
 // says what that is), and the statements that fill it from records written before there was one.
 // Invariant: keys fit every database; what is there already may be filled in again.
 // Never here: which term is looked for (server/records).
 
-import { MAX_TERM_LENGTH, TERMS } from '../../../core/record/search-terms.ts';
+import { MAX_TERM_LENGTH, TERMS } from '../../../core/object/search-terms.ts';
 import { KEY_LIMITS } from '../row.ts';
 import type { Dialect } from './views.ts';
 
 /** The names of a certificate that are filled in, as many as an order may have. */
-const MOST_NAMES = 100;
+const MAX_NAMES = 100;
 
 const TABLES: { readonly [D in Dialect]: string } = {
   sqlite: `CREATE TABLE search_terms (
@@ -44,7 +44,7 @@ interface Words {
 }
 
 const NUMBERS = `(WITH RECURSIVE count (i) AS
-    (SELECT 1 UNION ALL SELECT i + 1 FROM count WHERE i < ${MOST_NAMES}) SELECT i FROM count) n`;
+    (SELECT 1 UNION ALL SELECT i + 1 FROM count WHERE i < ${MAX_NAMES}) SELECT i FROM count) n`;
 
 /** A time. Peers can have sent anything else, which must not keep a node from starting. */
 const DIGITS = '^[0-9]{1,16}$';

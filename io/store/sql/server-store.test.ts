@@ -4,7 +4,7 @@
 import { mock } from 'node:test';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { MOST_WAITING, type Store, StoreError } from '../store.ts';
+import { MAX_WAITING, type Store, StoreError } from '../store.ts';
 import { batchOf, rejects, sampleRecord } from '../testing/samples.contract.ts';
 import { openServerStore } from './server-store.ts';
 import { ConnectionLost, type OnLost, type Session } from './session.ts';
@@ -272,11 +272,11 @@ test('closing finishes what was asked before it', async () => {
 test('more waiting requests than the bound are refused, the others answered', async () => {
   const server = new Server();
   const store = await server.open(1);
-  const asked = Array.from({ length: MOST_WAITING + 104 }, () =>
+  const asked = Array.from({ length: MAX_WAITING + 104 }, () =>
     store.check().catch((e: StoreError) => e),
   );
   let answered = 0;
-  while (answered < MOST_WAITING) {
+  while (answered < MAX_WAITING) {
     await new Promise((resolve) => setImmediate(resolve));
     answered += server.asked.length;
     for (const { answer } of server.asked.splice(0)) answer();

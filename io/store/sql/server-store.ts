@@ -6,8 +6,8 @@
 // what was under way is unknown and the lock is gone, so the store stays refused. Never here: SQL.
 
 import type { Loaded } from '../../../core/contract/input.ts';
-import type { Selection } from '../../../core/record/columns.ts';
-import type { Record, RecordKey } from '../../../core/record/record.ts';
+import type { Selection } from '../../../core/crdt/columns.ts';
+import type { Record, RecordKey } from '../../../core/crdt/record.ts';
 import {
   type FoundRow,
   isSatisfiable,
@@ -18,7 +18,7 @@ import {
 } from '../row.ts';
 import {
   type Batch,
-  MOST_WAITING,
+  MAX_WAITING,
   type Query,
   type Store,
   StoreError,
@@ -186,7 +186,7 @@ class ServerStore implements Store {
 
   #ask<T>(isWrite: boolean, run: (session: Session) => Promise<T>): Promise<T> {
     if (this.#refusal !== undefined) return Promise.reject(this.#refusal);
-    if (this.#queue.length + this.#running.size >= MOST_WAITING) {
+    if (this.#queue.length + this.#running.size >= MAX_WAITING) {
       return Promise.reject(new StoreError('overloaded'));
     }
     return new Promise<T>((resolve, reject) => {

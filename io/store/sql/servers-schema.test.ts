@@ -2,9 +2,9 @@
 // user needs to be allowed. Each test runs on PostgreSQL and on MariaDB, as far as there are any.
 
 import * as assert from 'uvu/assert';
+import type { Record } from '../../../core/crdt/record.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
-import type { Record } from '../../../core/record/record.ts';
 import { StoreError } from '../store.ts';
 import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
 import { MARIADB, POSTGRES, suiteOn, type TestDatabase } from '../testing/test-database.ts';

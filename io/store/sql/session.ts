@@ -3,8 +3,8 @@
 // Invariant: a method rejects with a StoreError; with ConnectionLost when the connection is of no
 // more use.
 
-import type { Selection } from '../../../core/record/columns.ts';
-import type { RecordKey } from '../../../core/record/record.ts';
+import type { Selection } from '../../../core/crdt/columns.ts';
+import type { RecordKey } from '../../../core/crdt/record.ts';
 import {
   type Cell,
   type FoundRow,

@@ -17,7 +17,7 @@ import { openSqlite } from './sqlite.ts';
 import type { SqliteDriver } from './sqlite-driver.ts';
 
 const ROUNDS = 15;
-const MOST_MS_ALIVE = 60;
+const MAX_MS_ALIVE = 60;
 const RECORDS_PER_COMMIT = 20;
 const CHILD = 'commit-until-killed';
 const prng = new Prng(1);
@@ -65,7 +65,7 @@ async function runAndKill(file: string, driver: SqliteDriver): Promise<number> {
 }
 
 function killSoon(child: ChildProcess): void {
-  setTimeout(() => child.kill('SIGKILL'), prng.between(0, MOST_MS_ALIVE));
+  setTimeout(() => child.kill('SIGKILL'), prng.between(0, MAX_MS_ALIVE));
 }
 
 async function requireWhole(store: Store, acknowledged: number): Promise<number> {

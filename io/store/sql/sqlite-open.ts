@@ -36,7 +36,7 @@ const DEFAULT_BUSY_MS = 5_000;
 // New ids are random, so beyond the upper levels of the indexes few pages are met twice: 8 MiB
 // serve as well as 32, and the kernel has the rest.
 const CACHE_KIB = 8_192;
-const MOST_WAL_BYTES_KEPT = 67_108_864;
+const MAX_WAL_BYTES_KEPT = 67_108_864;
 
 /** Opens or creates `file`. Throws a `StoreError`: locked, foreign, newer or failed. */
 export function openDatabase(file: string, options: SqliteOptions = {}): OpenDatabase {
@@ -209,7 +209,7 @@ function configure(database: SqliteConnection, { maxPages }: SqliteOptions): voi
   database.exec('PRAGMA synchronous = FULL');
   // The adapter checkpoints after it has answered, so that no commit waits for one.
   database.exec('PRAGMA wal_autocheckpoint = 0');
-  database.exec(`PRAGMA journal_size_limit = ${MOST_WAL_BYTES_KEPT}`);
+  database.exec(`PRAGMA journal_size_limit = ${MAX_WAL_BYTES_KEPT}`);
   database.exec(`PRAGMA cache_size = -${CACHE_KIB}`);
   if (maxPages !== undefined) database.exec(`PRAGMA max_page_count = ${Math.trunc(maxPages)}`);
 }

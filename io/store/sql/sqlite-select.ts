@@ -2,7 +2,7 @@
 // Invariant: the text depends on the shape of the selection and on a closed set of words only, so
 // the number of prepared statements is bounded.
 
-import type { Selection } from '../../../core/record/columns.ts';
+import type { Selection } from '../../../core/crdt/columns.ts';
 import { conditionsOf, isIndexedState, RECORD_COLUMNS } from './conditions.ts';
 
 export interface Query {

@@ -3,7 +3,7 @@
 
 import { parentPort, workerData } from 'node:worker_threads';
 import type { RangeQuery } from '../../../core/contract/effect.ts';
-import type { Selection } from '../../../core/record/columns.ts';
+import type { Selection } from '../../../core/crdt/columns.ts';
 import type { FoundRow } from '../row.ts';
 import type { StoreFault } from '../store.ts';
 import { type PackedBatch, SqliteDatabase } from './sqlite-database.ts';

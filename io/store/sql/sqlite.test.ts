@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { MAX_PAGE_RECORDS } from '../row.ts';
-import { MOST_WAITING, type Store, StoreError } from '../store.ts';
+import { MAX_WAITING, type Store, StoreError } from '../store.ts';
 import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
 import { LOADED_DRIVERS } from '../testing/sqlite-drivers.ts';
 import { storeContract } from '../testing/store.contract.ts';
@@ -355,7 +355,7 @@ test('while the database works the event loop keeps turning', () =>
 test('more waiting requests than the bound are refused, the others answered', () =>
   withFile(async (file) => {
     await withStore(file, async (store) => {
-      const asked = Array.from({ length: MOST_WAITING + 104 }, () =>
+      const asked = Array.from({ length: MAX_WAITING + 104 }, () =>
         store.check().catch((e: StoreError) => e),
       );
       const answers = await Promise.all(asked);

@@ -5,8 +5,8 @@
 
 import { Worker } from 'node:worker_threads';
 import type { Loaded } from '../../../core/contract/input.ts';
-import type { Selection } from '../../../core/record/columns.ts';
-import type { Record, RecordKey } from '../../../core/record/record.ts';
+import type { Selection } from '../../../core/crdt/columns.ts';
+import type { Record, RecordKey } from '../../../core/crdt/record.ts';
 import {
   type Cell,
   type FoundRow,
@@ -21,7 +21,7 @@ import {
 } from '../row.ts';
 import {
   type Batch,
-  MOST_WAITING,
+  MAX_WAITING,
   type Query,
   type SqliteInfo,
   type Store,
@@ -144,7 +144,7 @@ class SqliteStore implements Store {
 
   async #ask(request: Request): Promise<unknown> {
     if (this.#refusal !== undefined) throw this.#refusal;
-    if (this.#waiting.length >= MOST_WAITING) throw new StoreError('overloaded');
+    if (this.#waiting.length >= MAX_WAITING) throw new StoreError('overloaded');
     return this.#send(request);
   }
 

@@ -2,8 +2,8 @@
 // Invariant: no case knows which adapter it runs on.
 
 import * as assert from 'uvu/assert';
+import { columnsOf } from '../../../core/crdt/columns.ts';
 import type { Json } from '../../../core/lib/json.ts';
-import { columnsOf } from '../../../core/record/columns.ts';
 import { MAX_FIELDS_BYTES, MAX_PAGE_RECORDS } from '../row.ts';
 import {
   batchOf,

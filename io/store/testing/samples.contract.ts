@@ -2,8 +2,8 @@
 // Invariant: nothing here knows which adapter is tested.
 
 import * as assert from 'uvu/assert';
-import type { Selection } from '../../../core/record/columns.ts';
-import type { Record, RecordKey } from '../../../core/record/record.ts';
+import type { Selection } from '../../../core/crdt/columns.ts';
+import type { Record, RecordKey } from '../../../core/crdt/record.ts';
 import { type Batch, type Store, StoreError } from '../store.ts';
 
 /** One thing every store must do. `reopen` closes the store and opens its database again. */

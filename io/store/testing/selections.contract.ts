@@ -2,8 +2,8 @@
 // Invariant: no case knows which adapter it runs on.
 
 import * as assert from 'uvu/assert';
-import { columnsOf, type Selection } from '../../../core/record/columns.ts';
-import type { Record } from '../../../core/record/record.ts';
+import { columnsOf, type Selection } from '../../../core/crdt/columns.ts';
+import type { Record } from '../../../core/crdt/record.ts';
 import {
   batchOf,
   byBytes,

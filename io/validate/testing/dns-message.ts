@@ -1,5 +1,5 @@
 // DNS messages for tests (RFC 1035 §4, CAA: RFC 8659 §4.1): reads a question, writes an answer.
-// Invariant: names are written without compression, so an answer's octets follow from its records.
+// Invariant: names are written without compression, so an answer's bytes follow from its records.
 
 export interface CaaData {
   readonly flags: number;
@@ -7,7 +7,7 @@ export interface CaaData {
   readonly value: string;
 }
 
-/** A TXT value given as a string is split into strings of 255 octets. */
+/** A TXT value given as a string is split into strings of 255 bytes. */
 export interface RecordValues {
   readonly A: string;
   readonly AAAA: string;
@@ -114,8 +114,8 @@ function writeName(name: string): Buffer {
 }
 
 function writeString(text: string): Buffer {
-  const octets = Buffer.from(text, 'latin1');
-  return Buffer.concat([Buffer.of(octets.length), octets]);
+  const bytes = Buffer.from(text, 'latin1');
+  return Buffer.concat([Buffer.of(bytes.length), bytes]);
 }
 
 function writeIpv6(text: string): Buffer {

@@ -25,7 +25,7 @@ export interface DnsServerOptions {
 
 const RESPONSE_CODES = { FORMERR: 1, SERVFAIL: 2, NXDOMAIN: 3, NOTIMP: 4, REFUSED: 5 } as const;
 /** RFC 1035 §4.2.1; what is longer goes over TCP. */
-const UDP_OCTETS = 512;
+const UDP_BYTES = 512;
 const MAX_CNAMES = 16;
 
 export class DnsServer {
@@ -49,7 +49,7 @@ export class DnsServer {
     await new Promise<void>((resolve) => tcp.listen(port, '127.0.0.1', resolve));
     const udp = createSocket('udp4');
     udp.on('message', (message, from) => {
-      const answer = this.#answer(message, UDP_OCTETS);
+      const answer = this.#answer(message, UDP_BYTES);
       if (answer !== undefined) udp.send(answer, from.port, from.address);
     });
     await new Promise<void>((resolve, reject) => {
@@ -119,7 +119,7 @@ export class DnsServer {
     });
   }
 
-  #answer(message: Buffer, maxOctets: number): Buffer | undefined {
+  #answer(message: Buffer, maxBytes: number): Buffer | undefined {
     const question = readQuestion(message);
     if (question === undefined) return undefined;
     const { name, type } = question;
@@ -130,7 +130,7 @@ export class DnsServer {
     const { answers, exists } = this.#lookUp(question);
     const responseCode = exists ? 0 : RESPONSE_CODES.NXDOMAIN;
     const whole = writeAnswer(question, answers, { responseCode });
-    if (whole.length <= maxOctets) return whole;
+    if (whole.length <= maxBytes) return whole;
     return writeAnswer(question, answers, { responseCode, truncated: true });
   }
 

@@ -56,10 +56,10 @@ function publicArea(key: KeyObject, attributes: number): Buffer {
   const start = (type: number): Buffer[] => {
     return [u16(type), u16(SHA256), u32(attributes), sized(Buffer.alloc(0)), u16(NULL), u16(NULL)];
   };
-  const octets = (text: string): Buffer => sized(Buffer.from(text, 'base64url'));
-  if (kty === 'RSA') return Buffer.concat([...start(0x0001), u16(2048), u32(0), octets(n)]);
+  const bytes = (text: string): Buffer => sized(Buffer.from(text, 'base64url'));
+  if (kty === 'RSA') return Buffer.concat([...start(0x0001), u16(2048), u32(0), bytes(n)]);
   const curve = crv === 'P-256' ? 3 : 4;
-  return Buffer.concat([...start(0x0023), u16(curve), u16(NULL), octets(x), octets(y)]);
+  return Buffer.concat([...start(0x0023), u16(curve), u16(NULL), bytes(x), bytes(y)]);
 }
 
 /** TPMT_SIGNATURE; the numbers of ECDSA come without leading zeros, as from some TPMs. */
@@ -77,8 +77,8 @@ function sha256(content: string | Uint8Array): Buffer {
   return hash('sha256', content, 'buffer');
 }
 
-function sized(octets: Uint8Array): Buffer {
-  return Buffer.concat([u16(octets.length), octets]);
+function sized(bytes: Uint8Array): Buffer {
+  return Buffer.concat([u16(bytes.length), bytes]);
 }
 
 function u16(number: number): Buffer {

@@ -1,6 +1,6 @@
 // Response schemas for CAs.
 
-import type { CaFile } from '../../../core/acme/ca-files.ts';
+import type { CaFile } from '../../../core/ca/files.ts';
 import type { CaDetails, ChainCertificate, Endpoint, OtherKey } from '../../records/authorities.ts';
 import {
   choice,

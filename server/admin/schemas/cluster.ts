@@ -1,6 +1,6 @@
 // Response schemas for cluster status and membership.
 
-import type { NodeDescriptor } from '../../../core/contract/descriptor.ts';
+import type { NodeDescriptor } from '../../../core/gossip/descriptor.ts';
 import {
   choice,
   flag,

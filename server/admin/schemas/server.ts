@@ -1,6 +1,6 @@
 // Response schemas for statistics, the configuration and errors.
 
-import { ADMIN_ERRORS } from '../../../core/contract/admin-error.ts';
+import { ADMIN_ERRORS } from '../../../core/runtime/error-code.ts';
 import type { ConfigError } from '../../../io/config/index.ts';
 import type { SqliteInfo } from '../../../io/store/store.ts';
 import type { Reloaded } from '../../node/live-config.ts';

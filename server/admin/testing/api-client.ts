@@ -2,7 +2,7 @@
 // Invariant: it is stricter than JSON Schema. A member that the document does not list is an error.
 
 import * as assert from 'uvu/assert';
-import { ADMIN_ERRORS, type AdminErrorCode } from '../../../core/contract/admin-error.ts';
+import { ADMIN_ERRORS, type AdminErrorCode } from '../../../core/runtime/error-code.ts';
 import { openApi } from '../openapi.ts';
 import type { Method } from '../route.ts';
 import { ROUTES, routesAt } from '../routes.ts';

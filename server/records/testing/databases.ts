@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Callback, suite } from 'uvu';
-import type { Record } from '../../../core/record/record.ts';
+import type { Record } from '../../../core/crdt/record.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../../../io/store/testing/test-database.ts';

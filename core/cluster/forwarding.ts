@@ -1,0 +1,202 @@
+// Requests travel, records follow. The node that made a request's nonce answers it: the client has
+// heard from that node last, and there single use is one bit. From there a request goes on to the
+// node that made the order or authorization it is about, which knows most of it.
+//
+// What a node that does not answer means:
+// - It has certainly not taken the request: badNonce, with a nonce of this node, which serves the
+//   client from then on with what was replicated.
+// - Its answer is lost: the same where doing it twice does no harm, else 503.
+// - The maker of the object does not answer: the node that has spent the nonce serves the request.
+//   What it lacks is 503, never 404 (acme/routes.ts). When the maker is back, whoever knows something
+//   of the object that the maker may not have seen yet goes on to serve it. If the request went to the
+//   maker by way of others, and that one knows no such thing: badNonce, and then it is served here.
+// - It is of an older version: it is asked about the nonce alone (redeem.ts).
+// If the node that a request came to has made the object itself, the nonce's node hands it back.
+// Invariant: a request is handed on twice at most, to the maker only after its nonce was spent, and
+// never to a node that was silent and has not been heard again.
+
+import type { Relayed } from '../contract/effect.ts';
+import type { Input, WebRequest } from '../contract/input.ts';
+import { LIMITS } from '../contract/limits.ts';
+import type { RecordKey } from '../crdt/record.ts';
+import { covers, EMPTY_VECTOR } from '../crdt/version-vector.ts';
+import { issuerOf } from '../gossip/descriptor.ts';
+import type { Gossip } from '../gossip/gossip.ts';
+import { toHex } from '../lib/bytes.ts';
+import { taggedIn, tagOf } from '../object/creator.ts';
+import type { Forwarding, Transaction } from '../runtime/transaction.ts';
+import { isPostAsGet, type OuterJws, parseOuter } from '../web/jws.ts';
+import type { NonceBook } from '../web/nonce.ts';
+import { Problem, problem } from '../web/problem.ts';
+
+export type ClientRequest = Extract<Input, { kind: 'request' }>;
+
+/** Its answer is to come, or has come, or is not for this node to give; undefined: it is served here. */
+export type Elsewhere =
+  | { readonly kind: 'yours' }
+  | { readonly kind: 'wait'; readonly key: RecordKey; readonly ms: number }
+  | { readonly kind: 'relayed'; readonly from: string; readonly answer: Relayed };
+
+/** What is not the same when it is done twice. */
+const ONCE = /^\/acme\/(?:key-change|revoke-cert|account\/|authz\/|order\/[\w-]+$)/;
+const NO_ANSWER = 'the node that issued this nonce is unreachable';
+
+/** Hands a request on where another node is to answer it. Throws the problem if none can. */
+export function relay(
+  tx: Transaction,
+  nonces: NonceBook,
+  cluster: Gossip,
+  input: ClientRequest,
+): Elsewhere | undefined {
+  const { journey } = tx.memory;
+  if (journey === undefined) return begin(tx, nonces, cluster, input);
+  return journey.to === undefined ? undefined : conclude(tx, cluster, journey, input.web);
+}
+
+/** What a request waits for that has gone to another node, or has its nonce asked about there. */
+export function newsKey(request: number): RecordKey {
+  return { kind: 'news', id: String(request) };
+}
+
+/** A request that was handed on has its answer, or will get none. */
+export function hearOf(
+  tx: Transaction,
+  cluster: Gossip,
+  news: Extract<Input, { kind: 'relayed' | 'unrelayed' }>,
+): void {
+  if (news.kind === 'relayed') cluster.heard(news.from, tx.now.monoMs);
+  else if (news.why === 'not understood') cluster.noteOlder(news.peer);
+  else if (news.why !== 'yours') cluster.noteSilence(news.peer);
+  tx.notify(newsKey(news.request));
+}
+
+function begin(
+  tx: Transaction,
+  nonces: NonceBook,
+  cluster: Gossip,
+  input: ClientRequest,
+): Elsewhere | undefined {
+  const { memory } = tx;
+  const { web, via } = input;
+  const jws = outerOf(tx, web);
+  const nonce = jws && nonces.read(jws.nonce, tx.now.monoMs);
+  const maker = nonce?.ok && !via?.isSpent ? makerOf(tx, cluster, web) : undefined;
+  memory.journey = { isInstead: maker !== undefined };
+  if (nonce === undefined) return undefined;
+  if (nonce.ok) {
+    const isBackThere = maker !== undefined && maker === via?.from;
+    if (maker === undefined || !(isBackThere || cluster.takesRequests(maker))) return undefined;
+    nonces.spend(nonce.counter);
+    if (isBackThere) return { kind: 'yours' };
+    memory.isNonceSpent = true;
+    return send(tx, cluster, input, maker, true);
+  }
+  if (nonce.issuer === undefined) return undefined;
+  if (via !== undefined) {
+    // Whoever says that a nonce is spent has to be the one who made it.
+    memory.isNonceSpent = via.isSpent && nonce.issuer === toHex(issuerOf(via.from));
+    if (memory.isNonceSpent) return undefined;
+    throw problem('badNonce', 'this nonce was forwarded to a node that did not issue it');
+  }
+  const issuer = cluster.membership.withIssuer(nonce.issuer);
+  if (issuer === undefined || cluster.isLegacy(issuer)) return undefined;
+  if (!cluster.takesRequests(issuer)) throw problem('badNonce', NO_ANSWER);
+  return send(tx, cluster, input, issuer, false);
+}
+
+/** What the request says outside; undefined when it is none that could travel. */
+function outerOf(tx: Transaction, web: WebRequest): OuterJws | undefined {
+  const { method, contentType, body } = web;
+  const mayTravel = method === 'POST' && contentType === 'application/jose+json';
+  if (!mayTravel || typeof body !== 'string') return undefined;
+  try {
+    const jws = parseOuter(body);
+    tx.memory.note = { jws };
+    return jws;
+  } catch (error) {
+    // It is refused where it came.
+    if (error instanceof Problem) return undefined;
+    throw error;
+  }
+}
+
+/**
+ * The other member that made what a request is about, unless more may be known of it here, or that
+ * member will never answer: then everybody is asked instead.
+ */
+function makerOf(tx: Transaction, cluster: Gossip, { target }: WebRequest): string | undefined {
+  const { membership, rounds } = cluster;
+  const { tag, key } = taggedIn(target) ?? {};
+  if (key === undefined || tag === tagOf(membership.self.node)) return undefined;
+  const maker = membership.peers.find((peer) => tagOf(peer) === tag);
+  if (maker === undefined || cluster.isLegacy(maker)) return undefined;
+  const dot = tx.stored(key)?.dot;
+  if (dot === undefined || dot.origin.startsWith(`${maker}.`)) return maker;
+  return covers(rounds.seenBy(maker) ?? EMPTY_VECTOR, dot) ? maker : undefined;
+}
+
+/** The maker may not have heard of it; with a nonce of this node a request for it stays here. */
+function isKnownHereAlone(tx: Transaction, cluster: Gossip, web: WebRequest): boolean {
+  const { key } = taggedIn(web.target) ?? {};
+  return (
+    key !== undefined && tx.stored(key) !== undefined && makerOf(tx, cluster, web) === undefined
+  );
+}
+
+function send(
+  tx: Transaction,
+  cluster: Gossip,
+  { request, web }: ClientRequest,
+  peer: string,
+  isSpent: boolean,
+): Elsewhere {
+  cluster.errands++;
+  const url = cluster.membership.urlOf(peer);
+  const { target, client } = web;
+  const from = client === undefined ? {} : { client };
+  const body = String(web.body);
+  tx.emit({ kind: 'relay', request, peer, url, target, body, isSpent, ...from });
+  tx.memory.journey = { to: peer, isSpent };
+  return { kind: 'wait', key: newsKey(request), ms: LIMITS.relayMs };
+}
+
+function conclude(
+  tx: Transaction,
+  cluster: Gossip,
+  { isSpent }: Extract<Forwarding, { readonly to: string }>,
+  web: WebRequest,
+): Elsewhere | undefined {
+  const { memory } = tx;
+  const { news, note } = memory;
+  memory.waited = false;
+  if (news?.kind === 'relayed') {
+    const isLacking = news.answer.status === 404 || news.answer.status === 503;
+    if (isLacking && isKnownHereAlone(tx, cluster, web)) {
+      throw problem(
+        'badNonce',
+        'this resource has not replicated to the node that issued this nonce yet',
+      );
+    }
+    tx.mark(isSpent ? 'the maker of an object answered' : 'the issuer of a nonce answered');
+    return { kind: 'relayed', from: news.from, answer: news.answer };
+  }
+  const why = news?.kind === 'unrelayed' ? news.why : 'lost';
+  memory.journey = { isInstead: isSpent };
+  if (why === 'yours') {
+    tx.mark('a request came back to the maker of its object');
+    memory.isNonceSpent = true;
+    return undefined;
+  }
+  if (isSpent) tx.mark('a request was served in the place of the maker');
+  if (isSpent || why === 'not understood') return undefined;
+  const isOnce = ONCE.test(web.target) && !isPostAsGet((note as { readonly jws: OuterJws }).jws);
+  if (why === 'not taken' || !isOnce) throw problem('badNonce', NO_ANSWER);
+  throw problem(
+    'serverInternal',
+    'the request may or may not have been applied; check the result before you try again',
+    {
+      status: 503,
+      headers: { 'Retry-After': String(LIMITS.retryAfterSecs) },
+    },
+  );
+}

@@ -1,0 +1,125 @@
+// What becomes of its last records, and of the log, when a node stops.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { batchesFrom, entriesOfTile } from '../issuance-log/rows.ts';
+import { issue } from '../testing/client.ts';
+import { Cluster } from '../testing/cluster.ts';
+import type { Rig } from '../testing/rig.ts';
+
+const policy = { log: { id: 'log', founder: 'a', intervalMs: 1000 } };
+
+function loggedOn(rig: Rig): readonly string[] {
+  const entries = entriesOfTile('log', 0, rig.select(batchesFrom('log', 0, 256)));
+  return entries.map(({ serial }) => serial).filter((serial) => serial !== '');
+}
+
+/** With a log whose voters are all of them. */
+function clusterOf(names: readonly string[]): Cluster {
+  const cluster = new Cluster(names, { policy });
+  cluster.run(6);
+  return cluster;
+}
+
+function certificatesOn({ rigs }: Cluster): number[] {
+  return [...rigs.values()].map((rig) => rig.select({ kind: 'certificate', limit: 9 }).length);
+}
+
+function leave(rig: Rig): unknown {
+  return JSON.parse(String(rig.administer({ kind: 'leave' })?.body));
+}
+
+test('a node that has no work to leave hands over its last records all the same', () => {
+  const cluster = new Cluster(['a', 'b', 'c']);
+  issue(cluster.rig('a'), 'last.test');
+  assert.equal(certificatesOn(cluster), [1, 0, 0]);
+  assert.equal(leave(cluster.rig('a')), { left: 0 });
+  assert.equal(certificatesOn(cluster), [1, 1, 1]);
+});
+
+test('members that did not answer before are tried once more, and named if that fails', () => {
+  const cluster = new Cluster(['a', 'b', 'c']);
+  issue(cluster.rig('a'), 'last.test');
+  cluster.split(['a'], ['b'], ['c']);
+  cluster.run(30);
+  cluster.split(['a', 'b'], ['c']);
+  assert.equal(leave(cluster.rig('a')), { left: 0, lacking: ['http://c'] });
+  assert.equal(certificatesOn(cluster), [1, 1, 0]);
+});
+
+test('a member is waited for that was being tried again when the stop began', () => {
+  const cluster = new Cluster(['a', 'b']);
+  const a = cluster.rig('a');
+  issue(a, 'last.test');
+  cluster.split(['a'], ['b']);
+  cluster.run(30);
+  for (let i = 0; i < 300 && !a.outbox.some(({ kind }) => kind === 'send-sync'); i++)
+    a.advance(100);
+  cluster.heal();
+  assert.equal(leave(a), { left: 0 });
+  assert.equal(certificatesOn(cluster), [1, 1]);
+});
+
+test('the member that a client is sent to does not wait for one that is silent', () => {
+  const cluster = new Cluster(['a', 'b', 'c']);
+  const a = cluster.rig('a');
+  issue(a, 'last.test');
+  cluster.drops = (from, to) => from === 'c' || to === 'c';
+  const before = a.now.monoMs;
+  assert.is(a.administer({ kind: 'leave', to: 'b' })?.status, 200);
+  assert.equal(certificatesOn(cluster), [1, 1, 0]);
+  assert.ok(a.now.monoMs - before <= 500, `${a.now.monoMs - before} ms`);
+});
+
+test('what a node wrote before it was killed is handed over when it is started and stopped', () => {
+  const cluster = new Cluster(['a', 'b', 'c']);
+  issue(cluster.rig('a'), 'last.test');
+  const { database, facts } = cluster.rig('a');
+  cluster.restart('a', { database, facts });
+  cluster.drops = (_, to) => to === 'a';
+  assert.equal(leave(cluster.rig('a')), { left: 0 });
+  assert.equal(certificatesOn(cluster), [1, 1, 1]);
+});
+
+test('when the node that writes stops in order, another one goes on within seconds', () => {
+  for (const isAsked of [true, false]) {
+    const cluster = clusterOf(['a', 'b', 'c']);
+    issue(cluster.rig('a'), 'a.test');
+    cluster.run(4);
+    if (isAsked) assert.is(cluster.rig('a').administer({ kind: 'leave' })?.status, 200);
+    cluster.stop('a');
+    issue(cluster.rig('b'), 'b.test');
+    issue(cluster.rig('c'), 'c.test');
+    cluster.run(6);
+    for (const name of ['b', 'c']) assert.is(loggedOn(cluster.rig(name)).length, isAsked ? 3 : 1);
+    cluster.run(170);
+    assert.equal(
+      [...cluster.rigs.values()].map((rig) => loggedOn(rig).length),
+      [3, 3],
+    );
+  }
+});
+
+test('a node that has left the slot writes nothing while it stops, and again after it', () => {
+  const cluster = clusterOf(['a', 'b']);
+  issue(cluster.rig('a'), 'a.test');
+  cluster.run(4);
+  const { rigs } = cluster;
+  const [a, b] = [rigs.get('a')!, rigs.get('b')!];
+  cluster.split(['a'], ['b']);
+  assert.is(a.administer({ kind: 'leave' })?.status, 200);
+  cluster.heal();
+  issue(a, 'late.test');
+  cluster.run(1);
+  assert.is(loggedOn(a).length, 1);
+  for (const [name, { database, facts }] of [
+    ['a', a],
+    ['b', b],
+  ] as const) {
+    cluster.restart(name, { database, facts });
+  }
+  cluster.run(10);
+  for (const rig of rigs.values()) assert.is(loggedOn(rig).length, 2);
+});
+
+test.run();

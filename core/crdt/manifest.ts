@@ -1,0 +1,111 @@
+// The manifest lists the deletable records that a node has stored, apart from the rows themselves.
+// Without it, a row that the database lost would look like a record whose tombstone was purged.
+// An entry is the record reduced to `born` and `deleted`, so the entry of a tombstone is a full copy.
+// Invariant: an entry commits with its row, and only a purge or a proven deletion removes it.
+
+import { compareText } from './canonical.ts';
+import type { KeyScan, Position } from './delta.ts';
+import { keyText, type Record, type RecordKey } from './record.ts';
+import { isDeletable, isTombstone, MAX_ID_LENGTH, refuseRecord } from './schema.ts';
+import { dotFromText, dotText, EMPTY_VECTOR } from './version-vector.ts';
+
+export interface Entry extends Record {
+  /** The loss of the row has been reported. Not persisted. */
+  readonly isReported?: true;
+}
+
+/** Entries by the text of their key. */
+export type Manifest = ReadonlyMap<string, Entry>;
+
+export const EMPTY_MANIFEST: Manifest = new Map();
+
+/** The manifest after records were stored and removed. Other kinds leave it unchanged. */
+export function manifestAfter(
+  manifest: Manifest,
+  put: readonly Record[],
+  remove: readonly RecordKey[] = [],
+): Manifest {
+  const stored = put.filter(({ kind }) => isDeletable(kind));
+  if (stored.length + remove.length === 0) return manifest;
+  const after = new Map(manifest);
+  for (const record of stored) after.set(keyText(record), entryOf(record));
+  for (const key of remove) after.delete(keyText(key));
+  return after;
+}
+
+/**
+ * The entries whose rows are missing, in listing order. `rows` are all the rows beyond `after`, up
+ * to and including `through` (null: the end).
+ */
+export function lostRows(
+  manifest: Manifest,
+  rows: readonly Record[],
+  after: Position,
+  through: Position,
+): readonly Entry[] {
+  const present = new Set(rows.map(keyText));
+  return [...manifest.values()]
+    .filter((entry) => {
+      const isInRange = order(after, entry) < 0 && (through === null || order(entry, through) <= 0);
+      return isInRange && !present.has(keyText(entry));
+    })
+    .sort(order);
+}
+
+/**
+ * Checks a page of a listing against the manifest, so that a lost row is never shown as deleted.
+ * The page ends just before the first lost row, and the next page covers that key alone: with its
+ * tombstone, or else with an empty vector, from which no version of Akamu infers a deletion.
+ */
+export function scrubbed(manifest: Manifest, listing: KeyScan): KeyScan {
+  const { after, records } = listing;
+  const [lost] = lostRows(manifest, records, after, listing.through);
+  if (lost === undefined) return listing;
+  const before = keyBefore(lost);
+  const earlier = records.filter((row) => order(row, lost) < 0);
+  if (order(after, before) < 0) return { ...listing, through: before, records: earlier };
+  const through = { kind: lost.kind, id: lost.id };
+  if (isTombstone(lost)) return { ...listing, through, records: [...earlier, lost] };
+  return { after, through, vector: EMPTY_VECTOR, records: earlier };
+}
+
+/** The greatest key of the same kind below this one, or null. Ids consist of `!` to `~`. */
+function keyBefore({ kind, id }: RecordKey): Position {
+  const stem = id.slice(0, -1);
+  if (id.endsWith('!')) return stem === '' ? null : { kind, id: stem };
+  const lower = String.fromCharCode(id.charCodeAt(stem.length) - 1);
+  return { kind, id: (stem + lower).padEnd(MAX_ID_LENGTH, '~') };
+}
+
+/** Listing order: by kind, then id. Null is the beginning. */
+export function order(a: Position, b: Position): number {
+  if (a === null || b === null) return Number(a !== null) - Number(b !== null);
+  return compareText(a.kind, b.kind) || compareText(a.id, b.id);
+}
+
+/** The stored form of an entry. */
+export function entryText({ dot, fields }: Entry): string {
+  return JSON.stringify([dotText(dot), fields]);
+}
+
+/** Parses a stored entry; undefined if it is malformed. */
+export function entryFromText(key: string, text: string): Entry | undefined {
+  const slash = key.indexOf('/');
+  const [kind, id] = [key.slice(0, slash), key.slice(slash + 1)];
+  try {
+    const [name, fields] = JSON.parse(text);
+    const dot = dotFromText(name);
+    const isValid = isDeletable(kind) && refuseRecord(kind, id, fields) === undefined;
+    return isValid ? dot && { kind, id, fields, dot } : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function entryOf({ kind, id, fields: { born, deleted }, dot }: Record): Entry {
+  const fields = {
+    ...(born !== undefined && { born }),
+    ...(deleted !== undefined && { deleted }),
+  };
+  return { kind, id, fields, dot };
+}

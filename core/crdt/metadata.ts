@@ -1,0 +1,134 @@
+// A replica as small facts beside the records: what has to be durable of it, and how it begins
+// again.
+// Invariant: a change of state and its records become durable together, or the vector would speak
+// for records that are not there. Facts of fetches are not kept: they begin again from the vector.
+
+import { compareText } from './canonical.ts';
+import { type Sum, sumFromText, sumText } from './digest.ts';
+import { EMPTY_MANIFEST, type Entry, entryFromText, entryText, type Manifest } from './manifest.ts';
+import type { Origin } from './record.ts';
+import { emptyReplica, type ReplicaState } from './replica.ts';
+import { differences, EMPTY_VECTOR, isOrigin, isSeq } from './version-vector.ts';
+
+/** Facts by name; null removes one. */
+export type Metadata = ReadonlyMap<string, string | null>;
+
+const NO_METADATA: Metadata = new Map();
+const VECTORS = ['seen', 'floor', 'ahead'] as const;
+/** Not under `replica/`, where older versions reject names that they do not know. */
+const MANIFEST = 'manifest/';
+
+/** The facts that differ from one state to a later one. Give undefined for the first state. */
+export function changedMetadata(before: ReplicaState | undefined, after: ReplicaState): Metadata {
+  // Most inputs only read: this is the hot path of a request.
+  if (before === after) return NO_METADATA;
+  const facts = new Map<string, string | null>();
+  const note = (name: string, old: string | undefined, now: string): void => {
+    if (old !== now) facts.set(`replica/${name}`, now);
+  };
+  note('origin', before?.origin, after.origin);
+  const noteNumber = (name: string, old: number | undefined, now: number): void => {
+    if (old !== now) facts.set(`replica/${name}`, now.toString());
+  };
+  const noteFlag = (name: string, old: boolean, now: boolean): void => {
+    if (old !== now) facts.set(`replica/${name}`, now ? '1' : null);
+  };
+  noteNumber('seq', before?.seq, after.seq);
+  noteNumber('peer-day', before?.peerDay, after.peerDay);
+  noteNumber('horizon', before?.digest.horizonDay, after.digest.horizonDay);
+  noteFlag('uncounted', before?.hasDigest === false, !after.hasDigest);
+  noteFlag('established', before?.isEstablished === true, after.isEstablished);
+  for (const name of VECTORS) {
+    const old = before?.[name];
+    if (old === after[name]) continue;
+    const changes = differences(after[name], old ?? EMPTY_VECTOR, Number.POSITIVE_INFINITY)!;
+    for (const [origin, seq] of changes) {
+      facts.set(`replica/${name}/${origin}`, seq === 0 ? null : seq.toString());
+    }
+  }
+  noteManifest(facts, before?.manifest ?? EMPTY_MANIFEST, after.manifest);
+  const oldSums = before?.digest.sums;
+  if (oldSums === after.digest.sums) return facts;
+  for (const [day, sum] of after.digest.sums) {
+    const old = oldSums?.get(day);
+    if (old !== sum) note(`digest/${day}`, old && sumText(old), sumText(sum));
+  }
+  for (const day of oldSums?.keys() ?? []) {
+    if (!after.digest.sums.has(day)) facts.set(`replica/digest/${day}`, null);
+  }
+  return facts;
+}
+
+function noteManifest(facts: Map<string, string | null>, before: Manifest, after: Manifest): void {
+  if (before === after) return;
+  for (const [key, entry] of after) {
+    const old = before.get(key);
+    if (old === entry) continue;
+    const text = entryText(entry);
+    if (old === undefined || entryText(old) !== text) facts.set(MANIFEST + key, text);
+  }
+  for (const key of before.keys()) if (!after.has(key)) facts.set(MANIFEST + key, null);
+}
+
+/**
+ * The replica that the facts of a database describe; undefined when it has none, or when they make
+ * no sense (then `broken` tells which one).
+ */
+export function replicaFrom(
+  facts: ReadonlyMap<string, string>,
+  boot: string,
+): ReplicaState | undefined | { readonly broken: string } {
+  const origin = facts.get('replica/origin');
+  if (origin === undefined) return undefined;
+  if (!isOrigin(origin)) return { broken: 'replica/origin' };
+  const vectors = { seen: new Map(), floor: new Map(), ahead: new Map() } as const;
+  const numbers = { seq: 0, horizon: 0, 'peer-day': 0 };
+  const sums = new Map<number, Sum>();
+  const manifest = new Map<string, Entry>();
+  for (const [name, text] of [...facts].sort(([a], [b]) => compareText(a, b))) {
+    if (name.startsWith(MANIFEST)) {
+      const key = name.slice(MANIFEST.length);
+      const entry = entryFromText(key, text);
+      if (entry === undefined) return { broken: name };
+      manifest.set(key, entry);
+    }
+    if (!name.startsWith('replica/') || name === 'replica/origin') continue;
+    if (name === 'replica/uncounted' || name === 'replica/established') {
+      if (text === '1') continue;
+      return { broken: name };
+    }
+    if (!take(name.slice('replica/'.length), text, vectors, numbers, sums)) return { broken: name };
+  }
+  const digest = { sums, horizonDay: numbers.horizon };
+  const { seq, 'peer-day': peerDay } = numbers;
+  const isCounted = !facts.has('replica/uncounted');
+  const isEstablished = facts.has('replica/established');
+  const flags = { hasDigest: isCounted, isEstablished };
+  return { ...emptyReplica(origin, boot), ...vectors, ...flags, seq, manifest, digest, peerDay };
+}
+
+function take(
+  name: string,
+  text: string,
+  vectors: { readonly [name in (typeof VECTORS)[number]]: Map<Origin, number> },
+  numbers: { seq: number; horizon: number; 'peer-day': number },
+  sums: Map<number, Sum>,
+): boolean {
+  const number = Number(text);
+  if (name === 'seq' || name === 'horizon' || name === 'peer-day') {
+    numbers[name] = number;
+    return Number.isSafeInteger(number) && number >= 0;
+  }
+  const slash = name.indexOf('/');
+  const [family, member] = [name.slice(0, slash), name.slice(slash + 1)];
+  if (family === 'digest') {
+    const sum = sumFromText(text);
+    if (sum !== undefined) sums.set(Number(member), sum);
+    return sum !== undefined && Number.isSafeInteger(Number(member));
+  }
+  const vector: Map<Origin, number> | undefined = VECTORS.includes(family as 'seen')
+    ? vectors[family as 'seen']
+    : undefined;
+  vector?.set(member, number);
+  return vector !== undefined && isOrigin(member) && isSeq(number);
+}

@@ -1,0 +1,94 @@
+// Counts what the database holds: a node that works alone keeps no digest, and a disk can lose what
+// the digest still speaks for. After a start, and when contents have diverged, all records are
+// walked by origin and number, which finds kinds of every version.
+// Invariant: a record counts once, whatever is written meanwhile; all events of one dot are counted
+// together.
+
+import { assert } from '../lib/assert.ts';
+import { advance, type Digest, digestFrom, forgetDays, type KeyedHash } from './digest.ts';
+import type { Scrub } from './digest-state.ts';
+import { manifestAfter } from './manifest.ts';
+import type { Record } from './record.ts';
+import { type ReplicaState, type ReplicaUpdate, storedVector } from './replica.ts';
+import { beyond, EMPTY_VECTOR, joinVectors } from './version-vector.ts';
+import type { Range, View } from './view.ts';
+
+/** Origins that one step of the walk looks at: many of them have left next to nothing. */
+const ORIGINS = 100;
+/** Records of one dot that are counted: only who lies, or was copied while it ran, has several. */
+const MAX_OF_ONE_DOT = 10_000;
+
+/** Begins the walk; one that is under way is broken off. */
+export function beginScrub(state: ReplicaState): ReplicaState {
+  const to = storedVector(state);
+  const isCounted = to.size === 0 || (state.hasDigest && state.digest.sums.size > 0);
+  const recount = to.size === 0 ? null : { from: EMPTY_VECTOR, to, sums: new Map() };
+  return { ...state, hasDigest: isCounted, scrub: recount };
+}
+
+/**
+ * Counts about `limit` records more. The rows of `view` may be older than `state`: `see` is shown each
+ * and says whether it is stored as it was. Only of records that came in late none may be missing.
+ */
+export function scrub(
+  state: ReplicaState,
+  view: View,
+  hash: KeyedHash,
+  limit: number,
+  see: (row: Record) => boolean = () => true,
+): ReplicaUpdate {
+  const { scrub: recount } = state;
+  assert(recount !== null, 'a count is under way');
+  const open = [...beyond(recount.to, recount.from)].slice(0, ORIGINS);
+  if (open.length === 0) return { state: counted(state, recount), put: [], remove: [] };
+  const ranges = open.map(([origin]) => ({ origin, afterSeq: recount.from.get(origin) ?? 0 }));
+  const pages = wholeDots(view, ranges, Math.ceil(limit / open.length));
+  const rows = open.flatMap(([, last], at) => {
+    return pages[at]!.rows.filter((row) => row.dot.seq <= last && see(row));
+  });
+  const steps = rows.map((after) => ({ before: undefined, after }));
+  const { sums } = advance({ ...state.digest, sums: recount.sums }, hash, steps);
+  const reached = open.map(([origin, last], at): [string, number] => {
+    return [origin, Math.min(last, pages[at]!.through)];
+  });
+  const from = joinVectors(recount.from, new Map(reached));
+  // A database that an older version wrote has no manifest yet.
+  const manifest = manifestAfter(state.manifest, rows);
+  return {
+    state: { ...state, manifest, scrub: { ...recount, from, sums } },
+    put: [],
+    remove: [],
+  };
+}
+
+/** Whether the records are others than the digest has spoken for. */
+export function hasLost(before: ReplicaState, after: ReplicaState): boolean {
+  const day = after.digest.horizonDay;
+  return before.hasDigest && digestFrom(before.digest, day) !== digestFrom(after.digest, day);
+}
+
+/** The walk is over: its digest is that of the contents. */
+function counted(state: ReplicaState, { sums }: Scrub): ReplicaState {
+  const { horizonDay } = state.digest;
+  const digest: Digest = { sums: forgetDays({ sums, horizonDay }, horizonDay).sums, horizonDay };
+  return { ...state, digest, hasDigest: true, scrub: null };
+}
+
+/** The first rows of each range, and the number up to which these are all. */
+interface Rows {
+  readonly rows: readonly Record[];
+  readonly through: number;
+}
+
+/** About `most` rows of each range. Where a page ends among records of one dot, it has none of them. */
+function wholeDots(view: View, ranges: readonly Range[], most: number): readonly Rows[] {
+  const pages = view.ranges(ranges, most).map((rows): Rows | undefined => {
+    if (rows.length < most) return { rows, through: Number.POSITIVE_INFINITY };
+    const last = rows.at(-1)!.dot.seq;
+    if (most >= MAX_OF_ONE_DOT) return { rows, through: last };
+    const whole = rows.filter(({ dot }) => dot.seq < last);
+    return whole.length === 0 ? undefined : { rows: whole, through: last - 1 };
+  });
+  if (pages.every((page) => page !== undefined)) return pages;
+  return wholeDots(view, ranges, Math.min(4 * most, MAX_OF_ONE_DOT));
+}

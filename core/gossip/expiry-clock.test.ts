@@ -1,0 +1,61 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { ClockVotes, ExpiryClock } from './expiry-clock.ts';
+
+const HOUR_MS = 3_600_000;
+
+test('nothing is removed before the clock has been watched for long enough', () => {
+  const clock = new ExpiryClock(6 * HOUR_MS, 0);
+  assert.is(clock.read({ wallMs: 5_000, monoMs: 5 * HOUR_MS }), undefined);
+  assert.is(clock.read({ wallMs: 6_000, monoMs: 6 * HOUR_MS }), 5_000);
+});
+
+test('a clock that jumps ahead and back never counts', () => {
+  const clock = new ExpiryClock(6 * HOUR_MS, 0);
+  const right = (hour: number): number => 1_000_000 + hour * HOUR_MS;
+  for (let hour = 0; hour <= 24; hour++) {
+    const isWrong = hour > 8 && hour < 13;
+    const wallMs = right(hour) + (isWrong ? 1000 * HOUR_MS : 0);
+    const moment = clock.read({ wallMs, monoMs: hour * HOUR_MS });
+    assert.ok(moment === undefined || moment <= right(hour), `hour ${hour}`);
+  }
+});
+
+test('a clock that runs right is followed at the distance of the caution', () => {
+  const clock = new ExpiryClock(6 * HOUR_MS, 0);
+  let moment: number | undefined;
+  for (let hour = 0; hour <= 24; hour++) {
+    moment = clock.read({ wallMs: hour * HOUR_MS, monoMs: hour * HOUR_MS });
+  }
+  assert.is(moment, 18 * HOUR_MS);
+});
+
+test('a peer that was not heard yet, or cannot tell, is waited for', () => {
+  const votes = new ClockVotes(168 * HOUR_MS);
+  votes.hear('b', 900, HOUR_MS);
+  assert.is(votes.agreedMs(1_000, ['b', 'c'], 2 * HOUR_MS), undefined);
+  votes.hear('c', 0, 2 * HOUR_MS);
+  assert.is(votes.agreedMs(1_000, ['b', 'c'], 2 * HOUR_MS), undefined);
+  votes.hear('c', 800, 3 * HOUR_MS);
+  assert.is(votes.agreedMs(1_000, ['b', 'c'], 3 * HOUR_MS), 800);
+});
+
+test('one clock that is right keeps all others from going ahead of it', () => {
+  const votes = new ClockVotes(168 * HOUR_MS);
+  votes.hear('b', 9_000_000, 0);
+  votes.hear('c', 1_000, 0);
+  assert.is(votes.agreedMs(9_000_000, ['b', 'c'], HOUR_MS), 1_000);
+});
+
+test('a peer that is silent for too long, or no peer any more, is waited for no longer', () => {
+  const votes = new ClockVotes(168 * HOUR_MS);
+  votes.hear('b', 900, HOUR_MS);
+  assert.is(votes.agreedMs(1_000, ['b', 'c'], 168 * HOUR_MS), undefined);
+  votes.hear('b', 900, 169 * HOUR_MS);
+  assert.is(votes.agreedMs(1_000, ['b', 'c'], 169 * HOUR_MS), 900);
+  assert.is(votes.agreedMs(1_000, ['b', 'c'], 337 * HOUR_MS), 1_000);
+  votes.hear('b', 900, 170 * HOUR_MS);
+  assert.is(votes.agreedMs(1_000, ['c'], 170 * HOUR_MS), 1_000);
+});
+
+test.run();

@@ -1,0 +1,234 @@
+// Operators as they lie in records: who may administer the CA, and as what. A record is known by an
+// id that is drawn for it; names are for people, and two sides of a partition can give one twice.
+// Invariant: of a token only its hash is here; who was disabled stays so for good, on every node that
+// has heard of it. Never here: what a token looks like, sessions of browsers (server/admin).
+
+import type { WebResponse } from '../contract/effect.ts';
+import { LIMITS } from '../contract/limits.ts';
+import type { OperatorCommand } from '../contract/operator-command.ts';
+import { mayAct, type Role } from '../contract/role.ts';
+import { first, last } from '../crdt/lattice.ts';
+import { deletion } from '../crdt/replica.ts';
+import { unreachable } from '../lib/assert.ts';
+import { audit } from '../object/audit-trail.ts';
+import { hashOf, operatorName, operatorsOf, shownOperator } from '../object/operator.ts';
+import { casOf, rightsFields, roleOf } from '../object/operator-rights.ts';
+import { storedStatus } from '../object/records.ts';
+import { done, notReady, peersUnreachable, refusal } from '../runtime/result.ts';
+import type { Draft, Transaction } from '../runtime/transaction.ts';
+import { identify } from './identify.ts';
+import { hadOperator } from './tokenless.ts';
+
+/** What people can read and type; nothing invisible, and no space at either end. */
+const NAME = /^[^\p{C}\p{Z}](?:[^\p{C}]{0,62}[^\p{C}\p{Z}])?$/u;
+/** Who the log names when whoever is on the host asks. */
+const LOCAL = 'local operator';
+const NOT_FOUND = refusal(
+  'not_found',
+  'operator not found',
+  'check the name or ID with: akamu operator list',
+);
+
+const UNLIMITED = refusal(
+  'invalid_request',
+  'only the auditor and ca_ra roles can be restricted to specific CAs',
+  'choose one of these roles, or set the CA to "*" to remove the restriction',
+);
+
+const CREDENTIALS = [
+  ['credential', 'operator-token-replaced'],
+  ['certificate', 'operator-certificate-changed'],
+] as const;
+
+/** What is wanted of an operator that there is. */
+type Change = Exclude<
+  OperatorCommand,
+  { readonly kind: 'identify' | 'operators' | 'create-operator' }
+>;
+
+/** Carries out a command. `unready`: why this node does not serve; `by`: who wants it, for the log. */
+export function administerOperators(
+  tx: Transaction,
+  unready: string | undefined,
+  command: OperatorCommand,
+  by: string = LOCAL,
+): WebResponse {
+  // Who it is has to be known also where it is asked why a node does not serve.
+  if (command.kind === 'identify') return identify(tx, command);
+  if (command.kind === 'operators') return done({ operators: operatorsOf(tx).map(shownOperator) });
+  if (unready !== undefined) return notReady(unready);
+  switch (command.kind) {
+    case 'create-operator':
+      return create(tx, command, by);
+    case 'change-operator':
+    case 'disable-operator':
+    case 'delete-operator':
+    case 'end-sessions':
+      return withOperator(tx, command.operator, (operator) => change(tx, operator, command, by));
+    default:
+      return unreachable(command);
+  }
+}
+
+function create(
+  tx: Transaction,
+  command: Extract<OperatorCommand, { kind: 'create-operator' }>,
+  by: string,
+): WebResponse {
+  const { operator: id, name, role, credential, certificate, isFirst } = command;
+  const cas = limitOf(command.cas);
+  if (!isLimitable(role, cas)) return UNLIMITED;
+  if (!NAME.test(name) || name === LOCAL) {
+    const fix = 'use 1 to 64 printable characters, such as jane or jane@example.com';
+    return refusal('invalid_request', 'invalid operator name', fix);
+  }
+  // Two sides of a partition may still give a name twice; commands then ask for the id.
+  tx.syncBarrier('a key is bound');
+  const all = operatorsOf(tx);
+  if (isFirst && (all.length > 0 || hadOperator(tx))) {
+    return refusal(
+      'already_exists',
+      'the first operator already exists',
+      'log in with a token, or run: akamu operator create',
+    );
+  }
+  if (all.some((each) => operatorName(each) === name)) {
+    const fix =
+      'choose another name or delete that operator; to replace a token, run: akamu operator token NAME';
+    return refusal('already_exists', 'an operator with this name already exists', fix);
+  }
+  if (all.length >= LIMITS.operators) {
+    return refusal(
+      'conflict',
+      `the limit of ${LIMITS.operators} operators has been reached`,
+      'delete disabled or unused operators',
+    );
+  }
+  const at = tx.timestamp();
+  tx.put('operator', id, {
+    made: first(at, { name, atMs: tx.now.wallMs, by }),
+    ...rightsFields(undefined, at, role, cas),
+    credential: last(undefined, at, { hash: credential }),
+    ...(certificate !== undefined && {
+      certificate: last(undefined, at, { hash: certificate }),
+    }),
+    status: 'active',
+  });
+  audit(tx, { kind: 'operator-created', operator: name, id, role, cas: cas?.join(' '), by });
+  return done(shownOperator(tx.get('operator', id)!));
+}
+
+/** Finds an operator by id or name among those that were not deleted. */
+function withOperator(
+  tx: Transaction,
+  text: string,
+  act: (operator: Draft) => WebResponse,
+): WebResponse {
+  const find = (): readonly Draft[] => {
+    return operatorsOf(tx).filter((each) => each.id === text || operatorName(each) === text);
+  };
+  const found = find();
+  if (found.length === 0) {
+    if (tx.syncBarrier('a refusal')) return NOT_FOUND;
+    return peersUnreachable('operator not found on this node');
+  }
+  if (found.length === 1) return act(found[0]!);
+  const fix = `use one of their IDs instead: ${found.map(({ id }) => id).join(', ')}`;
+  return refusal('conflict', 'several operators have this name', fix);
+}
+
+/**
+ * Whether this would leave no administrator, or no operator at all. Two sides of a partition can
+ * still bring that about together.
+ */
+function leavesNobody(tx: Transaction, operator: Draft, command: Change): boolean {
+  const isDeleted = command.kind === 'delete-operator';
+  const { role = 'administrator' } = command.kind === 'change-operator' ? command : {};
+  const isLost = isDeleted || command.kind === 'disable-operator' || role !== 'administrator';
+  if (!isLost || (!isDeleted && !isAdministrator(operator))) return false;
+  // Another node may have let go of the others a moment ago.
+  tx.syncBarrier('a key is bound');
+  const others = operatorsOf(tx).filter(({ id }) => id !== operator.id);
+  return others.length === 0 || (isAdministrator(operator) && !others.some(isAdministrator));
+}
+
+function isAdministrator(operator: Draft): boolean {
+  // Two sides of a partition may have promoted and limited the same operator. The limit applies.
+  const isUnlimited = roleOf(operator) === 'administrator' && casOf(operator) === undefined;
+  return isUnlimited && storedStatus(operator, 'status') === 'active';
+}
+
+function change(tx: Transaction, operator: Draft, command: Change, by: string): WebResponse {
+  const { id } = operator;
+  const about = { operator: operatorName(operator), id, by };
+  if (leavesNobody(tx, operator, command)) {
+    const fix = 'create another one first: akamu operator create NAME --role administrator';
+    return refusal('conflict', 'this would leave no active administrator', fix);
+  }
+  if (command.kind === 'delete-operator') {
+    tx.put('operator', id, deletion(tx.timestamp()));
+    audit(tx, { kind: 'operator-deleted', ...about });
+    return done({ ...shownOperator(operator), status: 'deleted' });
+  }
+  if (command.kind === 'disable-operator') {
+    const isNew = storedStatus(operator, 'status') === 'active';
+    if (isNew) {
+      tx.put('operator', id, { status: 'disabled' });
+      audit(tx, { kind: 'operator-disabled', ...about });
+    }
+    return done({ ...shownOperator(tx.get('operator', id)!), changed: isNew });
+  }
+  if (storedStatus(operator, 'status') !== 'active') {
+    return refusal(
+      'conflict',
+      'this operator is permanently disabled',
+      'delete the operator and create a new one',
+    );
+  }
+  if (command.kind === 'end-sessions') {
+    // Whatever this clock says: the session that asks for it is over as well.
+    tx.put('operator', id, { ended: Math.max(tx.now.wallMs, command.sinceMs) });
+    audit(tx, { kind: 'logged-out', operator: about.operator, id });
+    return done(about);
+  }
+  return edit(tx, operator, command, by);
+}
+
+/** Writes only what the command changes: a rewritten field could undo another node's change to it. */
+function edit(
+  tx: Transaction,
+  operator: Draft,
+  command: Extract<Change, { kind: 'change-operator' }>,
+  by: string,
+): WebResponse {
+  const { id, fields } = operator;
+  const about = { operator: operatorName(operator), id, by };
+  const at = tx.timestamp();
+  if (command.role !== undefined || command.cas !== undefined) {
+    const role = command.role ?? roleOf(operator);
+    const cas = command.cas === undefined ? casOf(operator) : limitOf(command.cas);
+    if (role === undefined || !isLimitable(role, cas)) return UNLIMITED;
+    const rights = rightsFields(operator, at, role, cas);
+    if (rights !== undefined) {
+      tx.put('operator', id, rights);
+      audit(tx, { kind: 'operator-role-changed', ...about, role, cas: cas?.join(' ') });
+    }
+  }
+  for (const [field, kind] of CREDENTIALS) {
+    const hash = command[field];
+    if (hash === undefined || hash === hashOf(operator, field)) continue;
+    tx.put('operator', id, { [field]: last(fields[field], at, { hash: hash || null }) });
+    audit(tx, { kind, ...about });
+  }
+  return done(shownOperator(tx.get('operator', id)!));
+}
+
+/** Sorted, so that there is one text for it. */
+function limitOf(cas: readonly string[] = []): readonly string[] | undefined {
+  return cas.length === 0 ? undefined : [...new Set(cas)].sort();
+}
+
+/** What else these roles may do is about all CAs. */
+function isLimitable(role: Role, cas: readonly string[] | undefined): boolean {
+  return cas === undefined || !mayAct(role, 'ca_operations');
+}

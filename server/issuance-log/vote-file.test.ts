@@ -1,0 +1,43 @@
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { VoteFile } from './vote-file.ts';
+
+test('what was written last is read, also by another process', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'akamu-beside-key-'));
+  try {
+    const file = new VoteFile(directory, 'log');
+    assert.is(file.read(), undefined);
+    await file.write('node 1\n');
+    await file.write('node 2\n');
+    assert.is(new VoteFile(directory, 'log').read(), 'node 2 log\n');
+    assert.ok(file.claim());
+    assert.not(new VoteFile(directory, 'other').claim());
+    assert.equal(readdirSync(directory), ['log-votes']);
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+});
+
+test('a file that names no log is one of the log that is opened first', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'akamu-beside-key-'));
+  try {
+    const file = new VoteFile(directory, 'log');
+    assert.ok(file.claim(), 'there is none');
+    writeFileSync(join(directory, 'log-votes'), 'node 7\n');
+    assert.ok(file.claim());
+    assert.is(file.read(), 'node 7 log\n');
+    assert.not(new VoteFile(directory, 'other').claim());
+    assert.equal(readdirSync(directory), ['log-votes']);
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+});
+
+test('a file that cannot be read is no missing file', () => {
+  assert.throws(() => new VoteFile('/dev/null', 'log').read(), /ENOTDIR/);
+});
+
+test.run();

@@ -1,0 +1,201 @@
+// Tells operators what they should hear of, once for the whole cluster: over each way whatever it has not
+// yet taken. There is no queue: what is still the case is found again, and told then.
+// Invariant: something counts as told only once a receiver has taken it. A node that dies in between
+// leaves it to the next one, which tells it again.
+
+import { LIMITS } from '../../core/contract/limits.ts';
+import type { LogStatus } from '../../core/issuance-log/status.ts';
+import { toldIn } from '../../core/notifications/sent.ts';
+import type { Config } from '../../io/config/index.ts';
+import type { Log } from '../../io/log.ts';
+import type { Reader } from '../../io/store/reader.ts';
+import type { Room } from '../host/disk.ts';
+import type { OperatorSide } from '../node/engine.ts';
+import type { Authorities } from '../node/policy.ts';
+import { recordsOf } from '../records/find.ts';
+import {
+  awayMembers,
+  endingCas,
+  endingCertificates,
+  type Finding,
+  type Findings,
+  fullDisk,
+  pausedLog,
+  stillLog,
+} from './alerts.ts';
+import { type Message, messageOf, type Way, waysOf } from './message.ts';
+import type { Task } from './singleton.ts';
+
+export interface NoticeOptions {
+  readonly config: () => Config;
+  readonly authorities: Authorities;
+  readonly reader: Reader;
+  /** Room on the disk of the database; undefined where that is another host's. */
+  readonly room: () => Room | undefined;
+  readonly log: Log;
+  readonly nowMs?: () => number;
+}
+
+const MINUTE_MS = 60_000;
+/** A search through all that end soon. Those that end before the next one are looked at each time. */
+const CERTIFICATES_EVERY_MS = 60 * MINUTE_MS;
+const MAX_PAUSE_MS = 60 * MINUTE_MS;
+
+interface Patience {
+  readonly failures: number;
+  readonly untilMs: number;
+}
+
+/** What the node on duty tells, and what each node tells of itself. */
+export function noticeTasks(options: NoticeOptions): readonly Task[] {
+  const desk = new NoticeDesk(options);
+  const common = {
+    what: 'send notifications',
+    isWanted: async () => waysOf(options.config().notices).length > 0,
+  };
+  return [
+    { ...common, run: (node) => desk.tellForAll(node) },
+    { ...common, isOfEach: true, run: (node) => desk.tellOfItself(node) },
+  ];
+}
+
+class NoticeDesk {
+  readonly #options: NoticeOptions;
+  readonly #sinceMs: number;
+  /** Since when the issuance log stands still. */
+  #stillMs: number | undefined;
+  /** Of ways that have not taken the last message. */
+  readonly #patience = new Map<string, Patience>();
+  readonly #lookedMs = new Map<string, number>();
+  /** What was told, and when, while this node could not write it down. */
+  readonly #unnoted = new Map<string, number>();
+
+  constructor(options: NoticeOptions) {
+    this.#options = options;
+    this.#sinceMs = this.#nowMs();
+  }
+
+  async tellForAll(node: OperatorSide): Promise<void> {
+    const nowMs = this.#nowMs();
+    const cas = endingCas(this.#options.authorities, nowMs);
+    const members = await awayMembers(node, nowMs - this.#sinceMs);
+    const findings = joined([cas, members, await this.#log(node, nowMs)]);
+    for (const way of this.#ways()) await this.#tell(node, way, findings, true);
+  }
+
+  async #log(node: OperatorSide, nowMs: number): Promise<Findings> {
+    const answer = node.log && (await node.administer({ kind: 'log-status' }));
+    if (answer?.status !== 200) return joined([]);
+    const standing = JSON.parse(answer.body as string) as LogStatus;
+    this.#stillMs = standing.stopped === null ? undefined : (this.#stillMs ?? nowMs);
+    return stillLog(standing, nowMs - (this.#stillMs ?? nowMs));
+  }
+
+  async tellOfItself(node: OperatorSide): Promise<void> {
+    const room = this.#options.room();
+    const { baseUrl, mtc } = this.#options.config();
+    const { cluster, logFault } = node;
+    const name = new URL(cluster?.descriptor.url ?? baseUrl).host;
+    const all = [
+      ...(room === undefined ? [] : [fullDisk(name, room)]),
+      ...(mtc.enabled ? [pausedLog(name, logFault)] : []),
+    ];
+    if (all.length === 0) return;
+    for (const way of this.#ways()) await this.#tell(node, way, joined(all), false);
+  }
+
+  async #tell(node: OperatorSide, way: Way, findings: Findings, isForAll: boolean): Promise<void> {
+    const nowMs = this.#nowMs();
+    if (nowMs < (this.#patience.get(way.name)?.untilMs ?? 0)) return;
+    const idOf = (id: string): string => `${way.name}/${id}`;
+    const ids = [...findings.found.map(({ id }) => id), ...findings.fine, 'certificates'];
+    const records = await recordsOf(this.#options.reader, 'notice', ids.map(idOf));
+    const memory = (id: string): ReturnType<typeof toldIn> => {
+      const { toldMs, overMs } = toldIn(records.get(idOf(id)) ?? { fields: {} });
+      return { toldMs: Math.max(toldMs, this.#unnoted.get(idOf(id)) ?? 0), overMs };
+    };
+    const isTold = (id: string): boolean => memory(id).toldMs > memory(id).overMs;
+    const fresh: Finding[] = findings.found.filter(({ id }) => !isTold(id));
+    const { reader } = this.#options;
+    const { toldMs } = memory('certificates');
+    // What lasts for hours would be over before the next search.
+    const isDue =
+      isForAll &&
+      (nowMs >= (this.#lookedMs.get(way.name) ?? 0) + CERTIFICATES_EVERY_MS ||
+        (await endingCertificates(reader, toldMs, nowMs, CERTIFICATES_EVERY_MS)) !== undefined);
+    if (isDue) {
+      const ending = await endingCertificates(reader, toldMs, nowMs);
+      if (ending !== undefined) fresh.push(ending);
+    }
+    const told = fresh.slice(0, LIMITS.noticesAtOnce);
+    if (told.length > 0) {
+      const overMs = told.map(({ id }) => memory(id).overMs);
+      const message = messageOf(this.#options.config().baseUrl, told, overMs);
+      if (!(await this.#send(way, message, nowMs))) return;
+    }
+    for (const { id } of told) this.#unnoted.set(idOf(id), nowMs);
+    await this.#noteTold(node);
+    if (isDue) this.#lookedMs.set(way.name, nowMs);
+    const over = findings.fine.filter(isTold).slice(0, LIMITS.noticesAtOnce);
+    await note(node, over.map(idOf), 'over', nowMs);
+  }
+
+  async #noteTold(node: OperatorSide): Promise<void> {
+    for (const atMs of new Set(this.#unnoted.values())) {
+      const all = [...this.#unnoted.keys()].filter((id) => this.#unnoted.get(id) === atMs);
+      const ids = all.slice(0, LIMITS.noticesAtOnce);
+      if (!(await note(node, ids, 'told', atMs))) continue;
+      for (const id of ids) this.#unnoted.delete(id);
+    }
+  }
+
+  /** False when it was not taken: then the way is left alone for a while, longer each time. */
+  async #send(way: Way, message: Message, nowMs: number): Promise<boolean> {
+    const { log } = this.#options;
+    try {
+      await way.send(message);
+      this.#patience.delete(way.name);
+      log.info('node', 'notification sent', { way: way.name, notices: message.findings.length });
+      return true;
+    } catch (error) {
+      const failures = (this.#patience.get(way.name)?.failures ?? 0) + 1;
+      const pauseMs = Math.min(MAX_PAUSE_MS, MINUTE_MS * 2 ** (failures - 1));
+      this.#patience.set(way.name, { failures, untilMs: nowMs + pauseMs });
+      const reason = reasonOf(error);
+      const again_in_secs = pauseMs / 1000;
+      log.warn('node', 'cannot send notification', { way: way.name, reason, again_in_secs });
+      return false;
+    }
+  }
+
+  #ways(): readonly Way[] {
+    return waysOf(this.#options.config().notices);
+  }
+
+  #nowMs(): number {
+    return (this.#options.nowMs ?? Date.now)();
+  }
+}
+
+function joined(all: readonly Findings[]): Findings {
+  return {
+    found: all.flatMap(({ found }) => found),
+    fine: all.flatMap(({ fine }) => fine),
+  };
+}
+
+async function note(
+  node: OperatorSide,
+  ids: readonly string[],
+  what: 'told' | 'over',
+  atMs: number,
+): Promise<boolean> {
+  if (ids.length === 0) return true;
+  return (await node.administer({ kind: 'note-notices', ids, what, atMs }))?.status === 200;
+}
+
+/** `fetch` says what went wrong in the cause alone. */
+function reasonOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  return error.cause instanceof Error ? error.cause.message : error.message;
+}

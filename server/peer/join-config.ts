@@ -1,0 +1,78 @@
+// Asking a running node what a new one has to have in common with it, and whoever answers in its
+// place. Invariant: one bounded call that changes nothing there; what is told is used only if a holder
+// of the CA's key has said it.
+
+import { NODE_ID_HEADER } from '../../io/channel/channel.ts';
+import { concludeEnquiry, makeEnquiry } from '../../io/channel/join-config.ts';
+import type { Told, Way } from '../../io/config/joined.ts';
+import { checkFormat } from '../../io/config/setting/format.ts';
+import { OperatorError } from '../../io/operator-error.ts';
+import { printable } from '../../io/printable.ts';
+import { PeerClient, type PeerResponse } from './https-client.ts';
+import { GOSSIP_PATHS } from './paths.ts';
+
+const NO_NODE =
+  'no Akamu node found; use the URL of its admin listener, as in [gossip] peers, not its ACME URL';
+const UNREACHED =
+  'check that the node is running and that this machine can reach its [gossip] or [admin] ' +
+  'listen_addr';
+const SAME_MACHINE =
+  'that node is on this machine, and two nodes cannot share ports; ' +
+  'run this command on the new machine';
+
+/** Every version knows it, and answers 405 to a POST without a word in its log. */
+const KNOWN_PATH = '/admin/gossip/status';
+
+export interface Enquired extends Way {
+  /** Undefined when the node is too old to know the question. */
+  readonly told: Told | undefined;
+}
+
+/** Rejects with an OperatorError that names the fix. */
+export async function enquire(url: string, clusterSecret: Uint8Array): Promise<Enquired> {
+  const client = new PeerClient();
+  const post = async (path: string, body: Uint8Array): Promise<PeerResponse> => {
+    const { type, maxBytes, timeoutMs } = GOSSIP_PATHS.settings;
+    const headers = { 'Content-Type': type };
+    return client.post({ url, path, headers, body, timeoutMs, maxBytes }).catch((error) => {
+      throw new OperatorError(`${url}: ${(error as Error).message}; ${UNREACHED}`);
+    });
+  };
+  try {
+    const enquiry = makeEnquiry(clusterSecret);
+    const answer = await post(GOSSIP_PATHS.settings.path, enquiry);
+    const { own: ownAddress = '', peer } = client.addresses;
+    const reason = refusalIn(answer) ?? (ownAddress === peer ? SAME_MACHINE : undefined);
+    if (reason !== undefined) throw new OperatorError(`${url}: ${reason}`);
+    if (answer.status === 200) {
+      const told = toldIn(url, () => concludeEnquiry(clusterSecret, enquiry, answer.body));
+      return { url, ownAddress, told };
+    }
+    const known = await post(KNOWN_PATH, new Uint8Array());
+    if (known.status === 405) return { url, ownAddress, told: undefined };
+    throw new OperatorError(`${url}: ${NO_NODE}`);
+  } finally {
+    client.close();
+  }
+}
+
+/** Undefined when it is not clear that a node has said it. */
+function refusalIn({ status, headers, body }: PeerResponse): string | undefined {
+  if (status === 200) return undefined;
+  const words = printable(body.toString('utf8', 0, 200).split('\n', 1)[0]!);
+  if (words.startsWith('this node')) return `it responded: ${words}`;
+  if (headers[NODE_ID_HEADER.toLowerCase()] === undefined) return undefined;
+  if (status !== 404) return `it returned HTTP ${status}: ${words}`;
+  return 'its CA key differs from the one on this machine; copy the CA files from that node';
+}
+
+function toldIn(url: string, read: () => unknown): Told {
+  try {
+    const told = read() as Told;
+    const areIds = told.cas.every(({ id }) => checkFormat('ca-id', id) === undefined);
+    if (areIds && Array.isArray(told.urls) && typeof told.settings === 'object') return told;
+  } catch {
+    // Told below.
+  }
+  throw new OperatorError(`${url}: the response is not from a node of this CA`);
+}

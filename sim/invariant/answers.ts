@@ -1,0 +1,208 @@
+// Does every answer a node gives match what a correct CA would have answered, given the records
+// that node has at that moment (model.ts)? Status, problem type, body and headers.
+// Sees: wrong refusals and wrong grants, also where the answer comes later; bodies that disagree with the
+// records, missing headers.
+// Cannot see: whether the records themselves are right (the other checkers), bodies of lists and
+// directories beyond their form. Excuses: for a request that was parked, what changed meanwhile.
+
+import type { Effect, WebResponse } from '../../core/contract/effect.ts';
+import type { CaCommand, Command, RecallCommand, WebRequest } from '../../core/contract/input.ts';
+import type { Policy } from '../../core/contract/policy.ts';
+import type { Now } from '../../core/lib/time.ts';
+import { factsOf, problemOf } from '../actor/exchange-facts.ts';
+import { isAct, idOf as subjectOf } from '../actor/operator-acts.ts';
+import { isRecallMatter } from '../actor/recalls.ts';
+import { isTask, type TaskCommand } from '../actor/server-tasks.ts';
+import type { Checker, Finding } from '../check/checker.ts';
+import { storyOf } from '../check/explanation.ts';
+import { outcomesOf } from '../check/model.ts';
+import { wrongBody, wrongForm } from '../check/model-body.ts';
+import { wrongCommandAnswer } from '../check/model-command.ts';
+import { wrongRecallAnswer } from '../check/model-recall.ts';
+import { NodeShelf, type Origins } from '../check/model-store.ts';
+import { wrongTaskAnswer } from '../check/model-task.ts';
+import type { Observation } from '../world/observation.ts';
+import type { WorldView } from '../world/world.ts';
+
+const PROMISE = 'answers are those of a correct CA';
+
+interface AtNode {
+  readonly shelf: NodeShelf;
+  /** Requests without an answer, and whether they were there before the present step. */
+  readonly open: Map<number, WebRequest>;
+  /** What operators want, and has no answer yet. */
+  readonly commands: Map<number, Judged>;
+}
+
+type Judged = CaCommand | RecallCommand | TaskCommand;
+
+/** What nodes have answered to requests, whoever had handed them on. */
+type Said = WeakMap<WebRequest, readonly WebResponse[]>;
+
+export function answers(): Checker {
+  const nodes: AtNode[] = [];
+  const origins: Origins = new Map();
+  const said: Said = new WeakMap();
+  return {
+    name: 'answers',
+    watches: ['start', 'step'],
+    // What a liar has written is what a node goes by; the model has not heard of it.
+    believesPeers: true,
+    observe: (observation, world) => {
+      if (observation.kind === 'start') {
+        const shelf = new NodeShelf(
+          observation.disk,
+          origins,
+          world.nodes[observation.node]!.policy,
+        );
+        nodes[observation.node] = { shelf, open: new Map(), commands: new Map() };
+      }
+      return observation.kind === 'step'
+        ? follow(nodes[observation.node]!, said, observation, world)
+        : undefined;
+    },
+    atEnd: () => [],
+  };
+}
+
+function follow(
+  { shelf, open, commands }: AtNode,
+  said: Said,
+  { node, input, effects, now }: Extract<Observation, { kind: 'step' }>,
+  world: WorldView,
+): Finding | undefined {
+  if (input.kind === 'request') open.set(input.request, input.web);
+  if (input.kind === 'abandon') open.delete(input.request);
+  if (input.kind === 'configure') shelf.policy = input.policy;
+  if (input.kind === 'command' && isJudged(input.command)) {
+    commands.set(input.request, input.command);
+  }
+  let finding =
+    input.kind === 'request' ? taken(input.web, effects, shelf, now, node, world) : undefined;
+  for (const effect of effects) {
+    if (effect.kind === 'persist') shelf.apply(effect.records, effect.forget);
+    if (effect.kind !== 'respond') continue;
+    const web = open.get(effect.request);
+    open.delete(effect.request);
+    const isAsked = input.kind === 'request' || input.kind === 'command';
+    const isNew = isAsked && input.request === effect.request;
+    const command = commands.get(effect.request);
+    commands.delete(effect.request);
+    if (command !== undefined) {
+      const { policy } = world.nodes[node]!;
+      const wrong = wrongDeed(command, effect.response, shelf, now, isNew, policy);
+      if (wrong !== undefined) finding ??= foundOf(world, node, command, wrong);
+    }
+    if (web !== undefined && effect.response.handedBack === undefined) {
+      const { response } = effect;
+      const wrong =
+        response.from === undefined
+          ? wrongWith(shelf, web, response, now, isNew)
+          : wrongRelay(said.get(web) ?? [], response);
+      if (response.from === undefined) said.set(web, [...(said.get(web) ?? []), response]);
+      if (wrong !== undefined) finding ??= found(world, node, web, wrong);
+    }
+    shelf.settle();
+  }
+  shelf.settle();
+  return finding;
+}
+
+/** A request that has a certificate made is answered later, and by then it looks right. */
+function taken(
+  web: WebRequest,
+  effects: readonly Effect[],
+  shelf: NodeShelf,
+  { wallMs }: Now,
+  node: number,
+  world: WorldView,
+): Finding | undefined {
+  const facts = factsOf(web);
+  const isTaken = effects.some((effect) => {
+    return (
+      effect.kind === 'issue' && facts.route === 'finalize' && effect.request.order === facts.ids[0]
+    );
+  });
+  const right = isTaken ? outcomesOf(facts, shelf, wallMs) : [];
+  if (right.length === 0) return undefined;
+  return found(world, node, web, `taken where a correct CA answers ${right.join(' or ')}`);
+}
+
+function isJudged(command: Command): command is Judged {
+  return isAct(command.kind) || isRecallMatter(command.kind) || isTask(command.kind);
+}
+
+function wrongDeed(
+  command: Judged,
+  answer: WebResponse,
+  shelf: NodeShelf,
+  { wallMs }: Now,
+  isNew: boolean,
+  { eabKeys }: Policy,
+): string | undefined {
+  if (isTask(command.kind)) return wrongTaskAnswer(command as TaskCommand, answer, shelf);
+  if (!isAct(command.kind)) {
+    return wrongRecallAnswer(command as RecallCommand, answer, shelf, wallMs);
+  }
+  const isConfigured = command.kind === 'revoke-eab' && eabKeys.has(command.kid);
+  return wrongCommandAnswer(command as CaCommand, answer, shelf, isNew, isConfigured);
+}
+
+function wrongWith(
+  shelf: NodeShelf,
+  web: WebRequest,
+  response: WebResponse,
+  now: Now,
+  isNew: boolean,
+): string | undefined {
+  const form = wrongForm(web, response);
+  if (form !== undefined) return form;
+  const problem = problemOf(response);
+  if (problem === 'badNonce' || response.status === 503) return undefined;
+  const facts = factsOf(web);
+  const actual = problem === undefined ? String(response.status) : `${response.status} ${problem}`;
+  const before = shelf.lookingBack(() => outcomesOf(facts, shelf, now.wallMs));
+  // What let a parked request run on came with the persist before it, and it saw that.
+  const right = isNew ? before : [...before, ...outcomesOf(facts, shelf, now.wallMs)];
+  const isRight = right.some((outcome) => matches(outcome, actual));
+  // A parked request was authenticated, and its rows were read, by what was there before.
+  const isExcused = !isNew && (problem === undefined || right.includes('400 malformed'));
+  if (!isRight && !isExcused) {
+    return `${actual} where a correct CA answers ${right.join(' or ') || 'later'}`;
+  }
+  return problem === undefined ? wrongBody(facts, response, shelf, now.wallMs) : undefined;
+}
+
+/** What is handed on has to be what another node has answered to just this; it was judged there. */
+function wrongRelay(said: readonly WebResponse[], response: WebResponse): string | undefined {
+  const isSame = said.some((answer) => {
+    const { status, body } = answer;
+    return status === response.status && body === response.body && sameHeaders(answer, response);
+  });
+  return isSame ? undefined : `what is handed on from ${response.from} is not its answer to this`;
+}
+
+function sameHeaders(a: WebResponse, b: WebResponse): boolean {
+  return JSON.stringify(a.headers) === JSON.stringify(b.headers);
+}
+
+function matches(outcome: string, actual: string): boolean {
+  return outcome === actual || outcome === '*' || (outcome === '4xx' && actual.startsWith('4'));
+}
+
+function found(world: WorldView, node: number, web: WebRequest, wrong: string): Finding {
+  const { ids } = factsOf(web);
+  const end = `n${node}: ${web.method} ${web.target}: ${wrong}`;
+  return { promise: PROMISE, nodes: [node], story: storyOf(world, ids[0] ?? web.target, end) };
+}
+
+function idOf(command: Judged): string {
+  if ('serials' in command) return command.serials[0]!;
+  return isAct(command.kind) ? subjectOf(command as CaCommand) : '';
+}
+
+function foundOf(world: WorldView, node: number, command: Judged, wrong: string): Finding {
+  const id = idOf(command);
+  const end = `n${node}: ${command.kind} ${id}: ${wrong}`;
+  return { promise: PROMISE, nodes: [node], story: storyOf(world, id, end) };
+}

@@ -1,0 +1,114 @@
+// Does every action commit together with its audit line? The first time that a change appears anywhere
+// in the cluster, it is the work of that node, and the same commit must hold a new line about it.
+// Sees: actions without a line, and lines that follow in a later commit. Cannot see: events that
+// change no record, such as logins. Written from docs/audit.md, not from the core's table of events.
+
+import type { EffectOf } from '../../core/contract/effect.ts';
+import type { Last } from '../../core/crdt/lattice.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import { formatTime } from '../../core/lib/time.ts';
+import { auditPageIn } from '../../core/object/audit-page.ts';
+import type { Checker } from '../check/checker.ts';
+import { storyOf } from '../check/explanation.ts';
+
+const PROMISE = 'an action and its audit line commit together';
+
+/** The event that must record a change, and a text that identifies the change; false if there is none. */
+type Change = readonly [event: string, version: string | false];
+
+function changesIn({ kind, fields }: Record): readonly Change[] {
+  const has = (field: string): string | false => fields[field] !== undefined && field;
+  const is = (status: string): string | false => fields['status'] === status && status;
+  const replaced = (field: string): string | false => {
+    const register = fields[field] as Last | undefined;
+    return register !== undefined && register.version > 1 && register.at;
+  };
+  switch (kind) {
+    case 'certificate':
+      return [
+        ['ca: certificate issued', has('made')],
+        ['ca: certificate revoked', is('revoked')],
+        ['ca: certificate revoked', has('compromise')],
+        ['ca: certificates recalled', has('recall')],
+      ];
+    case 'account':
+      return [
+        ['acme: account created', has('made')],
+        ['acme: account deactivated', is('deactivated')],
+        ['acme: account contact changed', replaced('contact')],
+        ['acme: account key changed', replaced('key')],
+      ];
+    case 'operator':
+      return [
+        ['operator: operator created', has('made')],
+        ['operator: role of an operator changed', replaced('role')],
+        ['operator: operator has a new token', replaced('credential')],
+        ['operator: certificate of an operator changed', replaced('certificate')],
+        ['operator: operator disabled', is('disabled')],
+        ['operator: operator deleted', has('deleted')],
+        ['operator: logged out', has('ended') && String(fields['ended'])],
+      ];
+    case 'eab':
+      return [
+        ['acme: external account key created', fields['listed'] === undefined && has('secret')],
+        ['acme: external account key revoked', is('revoked')],
+      ];
+    case 'node':
+      return [['gossip: node removed for good', is('removed')]];
+    case 'ca-file':
+      return [['ca: took over what was signed for a CA', has('made')]];
+    default:
+      return [];
+  }
+}
+
+export function auditedActions(): Checker {
+  const seen = new Set<string>();
+  /** The events that a record calls for, and that no record has called for before. */
+  const newIn = (record: Record): readonly string[] => {
+    return changesIn(record).flatMap(([event, version]) => {
+      const key = `${record.id} ${event} ${version}`;
+      if (version === false || seen.has(key)) return [];
+      seen.add(key);
+      return [event];
+    });
+  };
+  return {
+    name: 'audited-actions',
+    watches: ['start', 'step'],
+    believesPeers: true,
+    observe: (observation, world) => {
+      // A run may begin with records on a disk.
+      if (observation.kind === 'start' && observation.boot === 1) {
+        for (const record of observation.disk.records()) newIn(record);
+      }
+      if (observation.kind !== 'step') return undefined;
+      const { node, now, effects } = observation;
+      for (const effect of effects) {
+        if (effect.kind !== 'persist') continue;
+        for (const record of effect.records) {
+          const event = newIn(record).find((each) => !hasLine(effect, each, now.wallMs));
+          if (event === undefined) continue;
+          const end = `n${node} commits a change to ${record.kind} ${record.id} without "${event}"`;
+          return { promise: PROMISE, nodes: [node], story: storyOf(world, record.id, end) };
+        }
+      }
+      return undefined;
+    },
+    atEnd: () => [],
+  };
+}
+
+/** Whether a commit holds a line of this event and this second, in a chain or in the backlog. */
+function hasLine(
+  { records, local = [] }: EffectOf<'persist'>,
+  event: string,
+  atMs: number,
+): boolean {
+  const lines = [
+    ...records.flatMap((record) => (record.kind === 'audit' ? auditPageIn(record).lines : [])),
+    ...local.flatMap(({ kind, fields }) => (kind === 'audit.backlog' ? fields['lines'] : [])),
+  ] as readonly string[];
+  const start = `{"at":"${formatTime(atMs).slice(0, -1)}`;
+  return lines.some((line) => line.startsWith(start) && line.includes(`"event":"${event}"`));
+}

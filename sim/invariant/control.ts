@@ -1,0 +1,98 @@
+// Does anybody get an authorization without having shown control of the name (RFC 8555 §8)? What is
+// stored as valid was reported valid by a probe before, attested in a request by the device itself, or
+// answered by mail, and what is good for more than one host is probed by DNS only.
+// Sees: authorizations that become valid of themselves, failed probes that count as passed.
+// Cannot see: whether the probe itself looked well (internet.ts plays both sides).
+// Excuses: nothing; a probe that any node made counts for all.
+
+import { isForDomains, OFFERED_TYPES } from '../../core/contract/validation.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import { fromBase64Url, fromUtf8 } from '../../core/lib/bytes.ts';
+import { authorizationSpec, registerMember, storedStatus } from '../../core/object/records.ts';
+import { factsOf } from '../actor/exchange-facts.ts';
+import { authorizationIn } from '../actor/mail.ts';
+import type { Checker, Finding } from '../check/checker.ts';
+import { recordText, storyOf } from '../check/explanation.ts';
+import type { DeviceToken } from '../lib/crypto.ts';
+import type { Observation } from '../world/observation.ts';
+import type { WorldView } from '../world/world.ts';
+
+const PROMISE = 'authorizations follow from probes';
+
+export function control(): Checker {
+  /** Authorization and challenge type of every probe that succeeded. */
+  const proven = new Set<string>();
+  return {
+    name: 'control',
+    believesPeers: true,
+    watches: ['step'],
+    observe: (observation, world) => {
+      return observation.kind === 'step' ? judge(proven, observation, world) : undefined;
+    },
+    atEnd: () => [],
+  };
+}
+
+function judge(
+  proven: Set<string>,
+  { input, effects, node }: Extract<Observation, { kind: 'step' }>,
+  world: WorldView,
+): Finding | undefined {
+  // That the mail was sent proves nothing.
+  const isMail = input.kind === 'validated' && input.attempt.type === 'email-reply-00';
+  if (input.kind === 'command' && input.command.kind === 'mail-reply') {
+    proven.add(`${authorizationIn(input.command.token)} email-reply-00`);
+  }
+  if (input.kind === 'validated' && input.result.ok && !isMail) {
+    proven.add(`${input.authorization} ${input.attempt.type}`);
+  }
+  if (input.kind === 'request') {
+    const { isGenuine, ids, payload } = factsOf(input.web);
+    const object = payload?.['attObj'];
+    if (isGenuine && typeof object === 'string') {
+      const token = JSON.parse(fromUtf8(fromBase64Url(object)!)!) as DeviceToken;
+      proven.add(`${ids[0]} ${attested(token)}`);
+    }
+  }
+  for (const effect of effects) {
+    if (effect.kind === 'persist') {
+      const record = effect.records.find((candidate) => isUnproven(proven, candidate));
+      if (record !== undefined) {
+        const end = `n${node} writes ${recordText(record)}, but no probe had shown it`;
+        return found(world, node, record.id, end);
+      }
+    }
+    if (effect.kind !== 'validate') continue;
+    const { wildcard, type, identifier } = effect.request;
+    if (!wildcard || isForDomains(type)) continue;
+    const end = `n${node} probes the wildcard of ${identifier.value} by ${type}`;
+    return found(world, node, effect.authorization, end);
+  }
+  return undefined;
+}
+
+function isUnproven(proven: ReadonlySet<string>, record: Record): boolean {
+  if (record.kind !== 'authorization') return false;
+  const passed = OFFERED_TYPES.filter((type) => storedStatus(record, type) === 'valid');
+  if (storedStatus(record, 'status') === 'valid' && passed.length === 0) return true;
+  // RFC 9444 §4.1: what a host answers is about that host alone.
+  const isWide = authorizationSpec(record)?.subdomains === true;
+  if (isWide && !passed.every((type) => type.startsWith('dns-'))) return true;
+  return passed.some((type) => {
+    return !proven.has(`${record.id} ${type === 'device-attest-01' ? wanted(record) : type}`);
+  });
+}
+
+/** What a device says of itself, a key and a challenge; and what a record has to stand on. */
+function attested({ device, spkiHash, keyAuthorization }: DeviceToken): string {
+  return [device, spkiHash, keyAuthorization.split('.')[0]].join();
+}
+
+function wanted(record: Record): string {
+  const { identifier, token } = authorizationSpec(record);
+  return [identifier.value, registerMember(record, 'validated', 'spkiHash'), token].join();
+}
+
+function found(world: WorldView, node: number, id: string, end: string): Finding {
+  return { promise: PROMISE, nodes: [node], story: storyOf(world, id, end) };
+}

@@ -1,0 +1,64 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { advance, EMPTY_DIGEST, keyedHash, sumText } from '../../core/crdt/digest.ts';
+import { cheapCrypto } from '../lib/crypto.ts';
+import { History, record, status } from '../testing/history.ts';
+import { convergence } from './convergence.ts';
+
+const HASH = keyedHash([1, 2, 3, 4], cheapCrypto().primitives.sha256);
+const RECORD = status('certificate/a', 'valid');
+
+/** The facts of a disk that holds exactly these records. */
+function digestFacts(records: readonly (typeof RECORD)[]): { readonly [name: string]: string } {
+  const steps = records.map((after) => ({ before: undefined, after }));
+  const { sums } = advance(EMPTY_DIGEST, HASH, steps);
+  return Object.fromEntries([...sums].map(([day, sum]) => [`replica/digest/${day}`, sumText(sum)]));
+}
+
+test('nodes whose vectors differ have not settled', () => {
+  const history = new History(convergence());
+  history.commit(0, [RECORD]);
+  assert.match(history.unsettled() ?? '', /n0.1 1 and 0/);
+});
+
+test('other contents at equal vectors are seen', () => {
+  const history = new History(convergence());
+  history.commit(0, [RECORD], digestFacts([RECORD]));
+  history.commit(1, [], { 'replica/seen/n0.1': '1' });
+  assert.is(history.unsettled(), undefined);
+  assert.is(history.end()[0]?.promise, 'everybody ends up the same');
+});
+
+test('a digest that does not follow the contents is seen', () => {
+  const history = new History(convergence());
+  history.commit(0, [RECORD], digestFacts([RECORD]));
+  history.commit(1, [RECORD], { 'replica/seen/n0.1': '1' });
+  assert.equal(
+    history.end().map(({ promise }) => promise),
+    ['the digest is that of the contents'],
+  );
+});
+
+test('equal nodes with right digests have settled', () => {
+  const history = new History(convergence());
+  history.commit(0, [RECORD], digestFacts([RECORD]));
+  history.commit(1, [RECORD], { 'replica/seen/n0.1': '1', ...digestFacts([RECORD]) });
+  assert.is(history.unsettled(), undefined);
+  assert.equal(history.end(), []);
+});
+
+test('two times of one deletion are seen, unless a liar may have told one of them', () => {
+  const findings = [0, 1].map((liars) => {
+    const history = new History(convergence(), 2, liars);
+    for (const node of [0, 1]) {
+      const deleted = { at: `01a3186d12e${node}-0000-n0`, value: true };
+      const facts = node === 0 ? {} : { 'replica/seen/n0.1': '1' };
+      history.commit(node, [record('operator/a', { deleted })], facts);
+    }
+    assert.is(history.unsettled(), undefined);
+    return history.end().length;
+  });
+  assert.equal(findings, [1, 0]);
+});
+
+test.run();

@@ -1,0 +1,45 @@
+// Does a node remove a live record that was never deleted, as it might after a peer's disk lost it?
+// Sees: the removal of a live operator or policy for which no node ever stored a tombstone.
+// Cannot see: the early removal of other kinds (durability.ts).
+
+import { keyText, type Record } from '../../core/crdt/record.ts';
+import { isDeletable, isTombstone } from '../../core/crdt/schema.ts';
+import type { Checker, Finding } from '../check/checker.ts';
+import { recordText, storyOf } from '../check/explanation.ts';
+
+export function deletions(): Checker {
+  /** By node, the deletable records on its disk. */
+  const held: Map<string, Record>[] = [];
+  const deleted = new Set<string>();
+  return {
+    name: 'deletions',
+    believesPeers: true,
+    watches: ['durable', 'disk'],
+    observe: (observation, world) => {
+      if (observation.kind === 'disk') {
+        const rows = [...observation.disk.records()].filter(({ kind }) => isDeletable(kind));
+        held[observation.node] = new Map(rows.map((row) => [keyText(row), row]));
+      }
+      if (observation.kind !== 'durable') return undefined;
+      const { node, changes } = observation;
+      const own = (held[node] ??= new Map());
+      let finding: Finding | undefined;
+      for (const { records, forget } of changes) {
+        for (const record of records) {
+          if (isDeletable(record.kind)) own.set(keyText(record), record);
+          if (isTombstone(record)) deleted.add(keyText(record));
+        }
+        for (const key of forget.map(keyText)) {
+          const record = own.get(key);
+          own.delete(key);
+          if (record === undefined || deleted.has(key)) continue;
+          const end = `n${node} removes ${recordText(record)}, which was never deleted`;
+          const story = storyOf(world, record.id, end);
+          finding ??= { promise: 'only deleted records are removed', nodes: [node], story };
+        }
+      }
+      return finding;
+    },
+    atEnd: () => [],
+  };
+}

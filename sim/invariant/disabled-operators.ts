@@ -1,0 +1,89 @@
+// Is an operator who was disabled refused by every node that has heard of it, from that moment on, and a
+// session that was ended?
+// Sees: a node that lets him in by what it knew before, however he proves who he is. Cannot see: nodes that have yet to hear of it,
+// which may let him in. Excuses: nothing but a disk that somebody exchanged.
+
+import type { Record } from '../../core/crdt/record.ts';
+import { isTombstone } from '../../core/crdt/schema.ts';
+import { storedStatus } from '../../core/object/records.ts';
+import { bodyOf } from '../actor/exchange-facts.ts';
+import type { Checker, Finding } from '../check/checker.ts';
+import { nodeStory } from '../check/explanation.ts';
+import type { Observation } from '../world/observation.ts';
+import type { WorldView } from '../world/world.ts';
+
+interface AtNode {
+  /** Ids of operators that it knows to be disabled or deleted. */
+  readonly gone: Set<string>;
+  /** Until when the sessions of an operator began that are over. */
+  readonly ended: Map<string, number>;
+  /** Who has shown what, and whether it was good for nothing when it came. */
+  readonly asked: Map<number, string | undefined>;
+}
+
+export function disabledOperators(): Checker {
+  const nodes: AtNode[] = [];
+  return {
+    name: 'disabled-operators',
+    watches: ['start', 'step'],
+    observe: (observation, world) => {
+      if (observation.kind === 'start') {
+        const gone = [...observation.disk.records()].filter(isGone).map(({ id }) => id);
+        const ended = [...observation.disk.records()].flatMap(endIn);
+        nodes[observation.node] = { gone: new Set(gone), ended: new Map(ended), asked: new Map() };
+      }
+      return observation.kind === 'step'
+        ? judge(nodes[observation.node]!, observation, world)
+        : undefined;
+    },
+    atEnd: () => [],
+  };
+}
+
+function judge(
+  { gone, ended, asked }: AtNode,
+  { node, input, effects }: Extract<Observation, { kind: 'step' }>,
+  world: WorldView,
+): Finding | undefined {
+  if (input.kind === 'command' && input.command.kind === 'identify') {
+    const { proof } = input.command;
+    const who = proof.kind === 'certificate' ? '' : proof.operator;
+    const isOver = proof.kind === 'session' && proof.sinceMs <= (ended.get(who) ?? -1);
+    asked.set(input.request, gone.has(who) || isOver ? who : undefined);
+  }
+  let finding: Finding | undefined;
+  for (const effect of effects) {
+    if (effect.kind === 'persist') {
+      for (const record of effect.records) {
+        if (isGone(record)) gone.add(record.id);
+        for (const [id, atMs] of endIn(record)) ended.set(id, atMs);
+      }
+    }
+    if (effect.kind !== 'respond') continue;
+    const isLogin = asked.has(effect.request);
+    const refused = asked.get(effect.request);
+    asked.delete(effect.request);
+    if (!isLogin || effect.response.status !== 200) continue;
+    // A certificate does not say whose it is, but the answer does.
+    const id = String(bodyOf(effect.response)['id']);
+    const operator = refused ?? (gone.has(id) ? id : undefined);
+    if (operator === undefined) continue;
+    const story = nodeStory(
+      world,
+      node,
+      `n${node} lets ${operator} in, who is disabled or logged out`,
+    );
+    finding ??= { promise: 'a disabled operator is refused', nodes: [node], story };
+  }
+  return finding;
+}
+
+function endIn({ kind, id, fields }: Record): readonly (readonly [string, number])[] {
+  const { ended } = fields;
+  return kind === 'operator' && typeof ended === 'number' ? [[id, ended]] : [];
+}
+
+function isGone(record: Record): boolean {
+  if (record.kind !== 'operator') return false;
+  return isTombstone(record) || storedStatus(record, 'status') === 'disabled';
+}

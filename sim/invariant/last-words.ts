@@ -1,0 +1,113 @@
+// Is a client told that there is no such account, order or authorization, though a node that has just
+// fallen silent has it? That node may have told the client a moment ago, and nobody else.
+// Sees: such a refusal by a node that has heard the holder within `lastWordsMs`, and not since the request
+// came. Cannot see: changed keys; orders and authorizations that the holder has not made. Excuses: a
+// holder that was replaced meanwhile; worlds with copies of a node, removals or older versions.
+
+import { LIMITS } from '../../core/contract/limits.ts';
+import type { RecordKey } from '../../core/crdt/record.ts';
+import { taggedIn, tagOf } from '../../core/object/creator.ts';
+import { factsOf, problemOf } from '../actor/exchange-facts.ts';
+import type { Checker, Finding } from '../check/checker.ts';
+import { storyOf } from '../check/explanation.ts';
+import type { Observation } from '../world/observation.ts';
+import type { WorldView } from '../world/world.ts';
+
+const PROMISE = 'what a node took with it is not said not to exist';
+
+type Step = Extract<Observation, { kind: 'step' }>;
+
+/** What a request needs that its node lacks, and who has it. */
+interface Need extends RecordKey {
+  readonly holder: string;
+}
+
+/** What is known of one process. */
+interface Hearing {
+  /** When each peer last answered. */
+  readonly heardMonoMs: Map<string, number>;
+  /** By request, while nothing has come from the holders. */
+  readonly open: Map<number, readonly Need[]>;
+}
+
+export function lastWords(): Checker {
+  const nodes: Hearing[] = [];
+  return {
+    name: 'last-words',
+    watches: ['start', 'step'],
+    believesPeers: true,
+    observe: (observation, world) => {
+      const { clonesPerHour, removals, older } = world.options;
+      if (clonesPerHour + removals + older > 0) return undefined;
+      if (observation.kind === 'start') {
+        nodes[observation.node] = { heardMonoMs: new Map(), open: new Map() };
+      }
+      if (observation.kind !== 'step') return undefined;
+      listen(nodes[observation.node]!, observation, world);
+      return judge(nodes[observation.node]!, observation, world);
+    },
+    atEnd: () => [],
+  };
+}
+
+function listen({ heardMonoMs, open }: Hearing, step: Step, world: WorldView): void {
+  const { input, now } = step;
+  if (input.kind === 'abandon') open.delete(input.request);
+  if (input.kind === 'request') {
+    const needs = needsOf(input.web, step.node, world);
+    if (needs.length > 0) open.set(input.request, needs);
+  }
+  if (input.kind !== 'sync-response') return;
+  heardMonoMs.set(input.from, now.monoMs);
+  for (const [request, needs] of open) {
+    const left = needs.filter(({ holder }) => holder !== input.from);
+    open.set(request, left);
+  }
+}
+
+function needsOf(web: Parameters<typeof factsOf>[0], node: number, world: WorldView): Need[] {
+  const { account, bend } = factsOf(web);
+  if (account === undefined || bend !== undefined) return [];
+  const { disk } = world.nodes[node]!;
+  const object = taggedIn(web.target);
+  const isKnown = disk.get('account', account) !== undefined;
+  const key = isKnown ? object?.key : { kind: 'account', id: account };
+  if (key === undefined || disk.get(key.kind, key.id) !== undefined) return [];
+  const holders = world.cluster.filter((other) => {
+    const mayHaveTold = !isKnown || tagOf(other.id) === object?.tag;
+    return mayHaveTold && other.disk.get(key.kind, key.id) !== undefined;
+  });
+  return holders.map(({ id }) => ({ ...key, holder: id }));
+}
+
+function judge(
+  { heardMonoMs, open }: Hearing,
+  { node, now, effects }: Step,
+  world: WorldView,
+): Finding | undefined {
+  for (const effect of effects) {
+    if (effect.kind !== 'respond') continue;
+    const { request, response } = effect;
+    const needs = open.get(request) ?? [];
+    open.delete(request);
+    const denied = needs.find(({ kind, holder }) => {
+      const isDenied =
+        kind === 'account'
+          ? problemOf(response) === 'accountDoesNotExist'
+          : response.status === 404;
+      const sinceMs = now.monoMs - (heardMonoMs.get(holder) ?? Number.NEGATIVE_INFINITY);
+      return isDenied && sinceMs < LIMITS.lastWordsMs && isMember(holder, node, world);
+    });
+    // Another node has answered, and was looked at when it did.
+    if (denied === undefined || response.from !== undefined) continue;
+    const end = `n${node} says that there is no ${denied.id}, which the silent ${denied.holder} has`;
+    return { promise: PROMISE, nodes: [node], story: storyOf(world, denied.id, end) };
+  }
+  return undefined;
+}
+
+/** Whether a peer is a member for `node`, and has not been replaced. */
+function isMember(peer: string, node: number, { nodes, cluster }: WorldView): boolean {
+  const status = nodes[node]!.disk.get('node', peer)?.fields['status'];
+  return status === 'member' && cluster.some(({ id }) => id === peer);
+}

@@ -1,0 +1,152 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Input } from '../../core/contract/input.ts';
+import { recordToJson } from '../../core/crdt/delta.ts';
+import type { Lease } from '../../core/crdt/lattice.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import type { Json } from '../../core/lib/json.ts';
+import { History, response } from '../testing/history.ts';
+import { leases } from './leases.ts';
+
+function lease(node: string, epoch: number): Lease {
+  return {
+    epoch,
+    claimedAt: `00000000000${epoch}-0000-${node}`,
+    node,
+    renewals: 0,
+    released: false,
+  };
+}
+
+function order(owner: Lease, origin: string, seq: number): Record {
+  const fields = { status: 'processing', owner };
+  return { kind: 'order', id: 'o', fields, dot: { origin, seq } };
+}
+
+const askForDuty = { kind: 'command', request: 1, command: { kind: 'take-duty' } } as const;
+const isOnDuty = response('take-duty', 200, { isOurs: true });
+const onDuty = { kind: 'respond', request: 1, response: isOnDuty } as const;
+
+function duty(node: string): Record {
+  const fields = { claim: lease(node, 1) };
+  return { kind: 'lease', id: 'duty', fields, dot: { origin: `${node}.1`, seq: 1 } };
+}
+
+/** Two nodes: n0 claims an order, n1 hears of it, and takes it over so many ms later. */
+function takeOver(afterMs: number): { history: History; figures: ReadonlyMap<string, number> } {
+  const checker = leases();
+  const history = new History(checker);
+  const claimed = order(lease('n0', 1), 'n0.1', 1);
+  history.writes(0, [claimed], 1000);
+  history.writes(1, [claimed], 5000);
+  history.writes(1, [order(lease('n1', 2), 'n1.1', 1)], 5000 + afterMs);
+  return { history, figures: checker.figures!() };
+}
+
+test('taking over a lease that is still good is found', () => {
+  const { history } = takeOver(149_999);
+  assert.equal(history.promises, ['nobody takes over work before its lease has lapsed']);
+});
+
+test('taking over a lease that has lapsed is right, and its gap is measured', () => {
+  const { history, figures } = takeOver(151_000);
+  assert.equal(history.promises, []);
+  assert.is(figures.size, 1);
+});
+
+/** Every input that carries a delta, each with this record. */
+function deliveries(record: Record): readonly Input[] {
+  const page: Json = { records: [recordToJson(record)] };
+  return [
+    { kind: 'sync-response', from: 'n0', page },
+    { kind: 'sync-request', from: 'n0', exchange: 1, ask: {}, push: page },
+    { kind: 'redeemed', from: 'n0', request: 1, answer: { page } },
+  ];
+}
+
+test('a node is not blamed for a lease that a peer forged in its name and under its dot', () => {
+  const forged = order(lease('n1', 2), 'n1.1', 1);
+  for (const input of deliveries(forged)) {
+    const history = new History(leases());
+    history.writes(1, [order(lease('n0', 1), 'n0.1', 1)], 1000);
+    history.step(1, input, [], 2000);
+    // The merge can come in a later step, once the record has been loaded.
+    history.writes(1, [forged], 2001);
+    assert.equal(history.promises, [], input.kind);
+  }
+});
+
+test('an early takeover is found even in a step that merges another lease of that node', () => {
+  for (const input of deliveries(order(lease('n1', 1), 'n1.1', 1))) {
+    const history = new History(leases());
+    history.writes(1, [order(lease('n0', 2), 'n0.1', 1)], 1000);
+    const records = [order(lease('n1', 3), 'n1.1', 2)];
+    const persist = { kind: 'persist', records, forget: [], metadata: new Map() } as const;
+    const joined = { kind: 'mark', name: 'concurrent versions were joined' } as const;
+    history.step(1, input, [persist, joined], 2000);
+    assert.equal(history.promises, ['nobody takes over work before its lease has lapsed']);
+  }
+});
+
+test('a lease that was on the disk at the start lapses from then on, whatever else is merged', () => {
+  const history = new History(leases());
+  const claimed = order(lease('n0', 1), 'n0.1', 1);
+  history.disks[1]!.apply({ records: [claimed], forget: [], metadata: new Map() });
+  history.start(1);
+  history.writes(1, [{ ...claimed, dot: { origin: 'n1.1', seq: 1 } }], 100_000);
+  history.writes(1, [order(lease('n1', 2), 'n1.1', 2)], 151_000);
+  assert.equal(history.promises, []);
+});
+
+test('a result that comes after its lease and is believed is found', () => {
+  const history = takeOver(151_000).history;
+  const done: Record = { ...order(lease('n1', 2), 'n0.1', 2), fields: { status: 'valid' } };
+  history.writes(0, [order(lease('n1', 2), 'n1.1', 1)], 160_000);
+  const result = { ok: false, problem: 'serverInternal', detail: '' } as const;
+  history.step(0, { kind: 'issued', order: 'o', csr: 'c', result }, [
+    {
+      kind: 'persist',
+      records: [{ ...done, fields: { ...done.fields, owner: lease('n1', 2) } }],
+      forget: [],
+      metadata: new Map(),
+    },
+  ]);
+  assert.equal(history.promises, ['only who holds the lease writes what came of the work']);
+});
+
+test('work that is begun although another node has it is found', () => {
+  const history = new History(leases());
+  history.writes(1, [order(lease('n0', 1), 'n0.1', 1)], 1000);
+  const what = { ca: 'default', order: 'o', identifiers: [], csr: 'c', notBeforeMs: 0 };
+  const issue = { kind: 'issue', request: what, caa: [] } as const;
+  history.step(0, { kind: 'tick' }, [issue]);
+  assert.equal(history.promises, []);
+  history.step(1, { kind: 'tick' }, [issue]);
+  assert.equal(history.promises, ['only who holds the lease begins the work']);
+});
+
+test('a node that takes itself for the one on duty while another one is is found', () => {
+  const history = new History(leases());
+  for (const node of [0, 1]) {
+    history.writes(node, [duty('n0')], 1000);
+    history.step(node, askForDuty, [onDuty]);
+    assert.is(history.promises.length, node);
+  }
+});
+
+test('a node may hear of another one on duty before it can say that it was the one', () => {
+  const history = new History(leases());
+  history.writes(0, [duty('n0')], 1000);
+  history.step(0, askForDuty, [onDuty]);
+  history.writes(0, [duty('n1')], 1001);
+  assert.equal(history.promises, []);
+});
+
+test('a node that goes on with its own work takes nothing over', () => {
+  const history = new History(leases());
+  history.writes(0, [order(lease('n0', 1), 'n0.1', 1)], 1000);
+  history.writes(0, [order(lease('n0', 2), 'n0.1', 2)], 1001);
+  assert.equal(history.promises, []);
+});
+
+test.run();

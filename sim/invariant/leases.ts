@@ -1,0 +1,240 @@
+// Does anybody take work over from a node that may still be at it? Who takes over must have seen
+// the lease unchanged for as long as it is good, by its own monotonic clock.
+// And does anybody act on what is another's: begin work on it, or write what came of work that he has
+// lost meanwhile? So one node makes what is renewed without being asked, whoever is asked for it.
+// Sees: a taking over that comes too early, work that two begin, a late result that is believed.
+// Cannot see: whose clock runs wrong; a clock that leaps lets two nodes work at once, which costs work
+// and nothing else. It reports the smallest gap of a run: from the end of the owner's window, by the
+// owner's clock, to the moment of taking over.
+// Excuses: a version of the lease that the taker had not seen; a lease whose epochs a liar has used
+// up, so that nobody can hold it; a lease in this node's name that it received from a peer.
+
+import type { Effect } from '../../core/contract/effect.ts';
+import type { Input } from '../../core/contract/input.ts';
+import { stateOf } from '../../core/crdt/columns.ts';
+import { LATTICES, type Lease } from '../../core/crdt/lattice.ts';
+import { keyText, type Record } from '../../core/crdt/record.ts';
+import { ownerOf } from '../../core/lease/leases.ts';
+import { isJsonObject, type Json } from '../../core/lib/json.ts';
+import { bodyOf } from '../actor/exchange-facts.ts';
+import type { Checker, Finding } from '../check/checker.ts';
+import { CommandAnswers, type Told } from '../check/command-answers.ts';
+import { recordText, storyOf } from '../check/explanation.ts';
+import type { Observation } from '../world/observation.ts';
+import type { NodeView, WorldView } from '../world/world.ts';
+
+const PROMISE = 'nobody takes over work before its lease has lapsed';
+const BEGUN = 'only who holds the lease begins the work';
+const BELIEVED = 'only who holds the lease writes what came of the work';
+
+const DUTY = keyText({ kind: 'lease', id: 'duty' });
+
+/** A version of a lease as one node knows it. */
+interface Known {
+  readonly lease: Lease;
+  /** When it came, on the clock of the node that knows it. */
+  readonly sinceMonoMs: number;
+  readonly boot: number;
+}
+
+/** When an owner wrote a version, on its own clock. */
+type Written = Map<string, { readonly monoMs: number; readonly boot: number }>;
+
+export function leases(): Checker {
+  const nodes: Map<string, Known>[] = [];
+  const written: Written = new Map();
+  /** Lease versions that were sent to the node they name, which therefore did not claim them then. */
+  const received = new Set<string>();
+  const answers = new CommandAnswers();
+  let smallestMs: number | undefined;
+  return {
+    name: 'leases',
+    watches: ['step', 'start'],
+    observe: (observation, world) => {
+      answers.see(observation);
+      if (observation.kind === 'start') nodes[observation.node] = knownAtStart(observation, world);
+      if (observation.kind !== 'step') return undefined;
+      const known = (nodes[observation.node] ??= new Map());
+      for (const version of leasesIn(observation.input, world.nodes[observation.node]!.id)) {
+        received.add(version);
+      }
+      let finding: Finding | undefined;
+      for (const effect of observation.effects) {
+        finding ??= begun(known, world, observation.node, effect);
+        const told = answers.told(observation.node, effect);
+        finding ??= told && onDuty(known, world, observation.node, told);
+        if (effect.kind !== 'persist') continue;
+        for (const record of effect.records) {
+          const taken = follow(known, written, received, world, observation, record);
+          if (taken === undefined) continue;
+          if (taken.gapMs !== undefined)
+            smallestMs = Math.min(smallestMs ?? taken.gapMs, taken.gapMs);
+          finding ??= taken.finding;
+        }
+      }
+      return finding;
+    },
+    figures: () => {
+      return smallestMs === undefined
+        ? new Map()
+        : new Map([['smallest lease gap ms', smallestMs]]);
+    },
+    atEnd: () => [],
+  };
+}
+
+/** A process sees the leases on its disk when it starts. */
+function knownAtStart(
+  { node, disk }: Extract<Observation, { kind: 'start' }>,
+  { nodes }: WorldView,
+): Map<string, Known> {
+  const { boot } = nodes[node]!;
+  const sinceMonoMs = nodes[node]!.now().monoMs;
+  const known = new Map<string, Known>();
+  for (const record of disk.records()) {
+    const lease = leaseOn(record);
+    if (lease === undefined) continue;
+    known.set(keyText(record), { lease, sinceMonoMs, boot });
+  }
+  return known;
+}
+
+/** Notes a version; tells of a taking over. */
+function follow(
+  known: Map<string, Known>,
+  written: Written,
+  received: ReadonlySet<string>,
+  world: WorldView,
+  { node, now, input }: Extract<Observation, { kind: 'step' }>,
+  record: Record,
+): { readonly gapMs?: number; readonly finding?: Finding } | undefined {
+  const key = keyText(record);
+  const lease = leaseOn(record);
+  const before = known.get(key);
+  if (lease === undefined) {
+    known.delete(key);
+    const isResult = input.kind === 'validated' || input.kind === 'issued';
+    if (before === undefined || !isResult || isForeign(record, world, node)) return undefined;
+    const late = believed(world, node, now.monoMs, before, record);
+    return late && { finding: late };
+  }
+  const view = world.nodes[node]!;
+  const { boot } = view;
+  if (before !== undefined && LATTICES.lease.leq(lease, before.lease)) return undefined;
+  known.set(key, { lease, sinceMonoMs: now.monoMs, boot });
+  if (lease.node !== view.id || isForeign(record, world, node)) return undefined;
+  // An own dot does not prove an own claim: a join gets one, and a peer can forge one. A restored
+  // node also gets its earlier claims back from its peers.
+  const version = versionText(key, lease);
+  if (received.has(version) || written.has(version)) return undefined;
+  written.set(version, { monoMs: now.monoMs, boot });
+  if (before === undefined || before.lease.node === lease.node) return undefined;
+  // Its owner has given it back.
+  if (before.lease.released) return undefined;
+  const gapMs = gapOf(written, world, key, before.lease);
+  const quietMs = now.monoMs - before.sinceMonoMs;
+  const ttlMs = world.options.ownershipTtlSecs * 1000;
+  if (before.boot !== boot || quietMs >= ttlMs) return gapMs === undefined ? {} : { gapMs };
+  const end = `n${node} takes over ${recordText(record)} ${quietMs} ms after it saw the lease of ${before.lease.node}, which is good for ${ttlMs} ms`;
+  const finding = { promise: PROMISE, nodes: [node], story: storyOf(world, record.id, end) };
+  return gapMs === undefined ? { finding } : { gapMs, finding };
+}
+
+/** The lease versions naming `owner` in the delta that an input carries. It may be malformed. */
+function leasesIn(input: Input, owner: string): readonly string[] {
+  const page = pageOf(input);
+  const records = isJsonObject(page) ? page['records'] : undefined;
+  if (!Array.isArray(records)) return [];
+  return (records as readonly Json[]).flatMap((record) => {
+    const [kind, id, , , fields] = Array.isArray(record) ? (record as readonly Json[]) : [];
+    const lease = isJsonObject(fields) ? ownerOf({ fields }) : undefined;
+    if (lease?.node !== owner) return [];
+    return [versionText(keyText({ kind: String(kind), id: String(id) }), lease)];
+  });
+}
+
+function pageOf(input: Input): Json | undefined {
+  if (input.kind === 'sync-response') return input.page;
+  if (input.kind === 'sync-request') return input.push;
+  return input.kind === 'redeemed' && isJsonObject(input.answer) ? input.answer['page'] : undefined;
+}
+
+/** Work that a node begins although it knows that another one has it. */
+function begun(
+  known: Map<string, Known>,
+  world: WorldView,
+  node: number,
+  effect: Effect,
+): Finding | undefined {
+  if (effect.kind !== 'issue' && effect.kind !== 'validate') return undefined;
+  // It began before the log had the entry, and another node can have got the lease since.
+  if (effect.kind === 'issue' && effect.request.proof !== undefined) return undefined;
+  const id = effect.kind === 'issue' ? effect.request.order : effect.authorization;
+  const kind = effect.kind === 'issue' ? 'order' : 'authorization';
+  const lease = known.get(keyText({ kind, id }))?.lease;
+  if (lease === undefined || lease.epoch === Number.MAX_SAFE_INTEGER) return undefined;
+  if (lease.node === world.nodes[node]!.id) return undefined;
+  const end = `n${node} begins to work on ${kind} ${id}, which is for ${lease.node} to do`;
+  return { promise: BEGUN, nodes: [node], story: storyOf(world, id, end) };
+}
+
+/** A result that was written by a node that did not hold the lease any more. */
+function believed(
+  world: WorldView,
+  node: number,
+  monoMs: number,
+  { lease, sinceMonoMs, boot }: Known,
+  record: Record,
+): Finding | undefined {
+  const view = world.nodes[node]!;
+  if (lease.epoch === Number.MAX_SAFE_INTEGER) return undefined;
+  const isOver = monoMs - sinceMonoMs >= world.options.ownershipTtlSecs * 1000;
+  if (lease.node === view.id && (boot !== view.boot || !isOver)) return undefined;
+  const whose = lease.node === view.id ? 'its own lease, which is over' : `that of ${lease.node}`;
+  const end = `n${node} writes ${recordText(record)}, but the lease it knows is ${whose}`;
+  return { promise: BELIEVED, nodes: [node], story: storyOf(world, record.id, end) };
+}
+
+/** Who works on a record, while there is work; or who does what one node does for all. */
+function leaseOn(record: Record): Lease | undefined {
+  if (keyText(record) === DUTY) return record.fields['claim'] as unknown as Lease;
+  return stateOf(record) === 'processing' ? ownerOf(record) : undefined;
+}
+
+/** A node that takes itself for the one on duty, although it knows that another one is. */
+function onDuty(
+  known: Map<string, Known>,
+  world: WorldView,
+  node: number,
+  { command, response }: Told,
+): Finding | undefined {
+  if (command.kind !== 'take-duty' || bodyOf(response)['isOurs'] !== true) return undefined;
+  const lease = known.get(DUTY)?.lease;
+  const own = world.nodes[node]!.id;
+  // A node that works alone needs no lease.
+  if (lease === undefined || lease.node === own) return undefined;
+  const story = storyOf(world, 'duty', `n${node} is on duty, and ${lease.node} has the lease`);
+  return { promise: BEGUN, nodes: [node], story };
+}
+
+/** Merged, and not written here. */
+function isForeign({ dot }: Record, { nodes }: WorldView, node: number): boolean {
+  return !dot.origin.startsWith(`${nodes[node]!.id}.`);
+}
+
+/** From the end of the owner's window, by its own clock; undefined when its process is gone. */
+function gapOf(
+  written: Written,
+  { nodes, options }: WorldView,
+  key: string,
+  lease: Lease,
+): number | undefined {
+  const version = written.get(versionText(key, lease));
+  const owner = nodes.find((node: NodeView) => node.id === lease.node);
+  if (version === undefined || owner === undefined) return undefined;
+  return owner.now().monoMs - version.monoMs - options.ownershipTtlSecs * 1000;
+}
+
+function versionText(key: string, { node, epoch, claimedAt, renewals }: Lease): string {
+  return `${key} ${node} ${epoch} ${claimedAt} ${renewals}`;
+}

@@ -1,0 +1,168 @@
+// Does what clients are shown ever go back? What a node has shown of an object it shows from then
+// on, or more; and what it has on disk when a client asks it shows as well. And what it has once done
+// for an operator it does not do again.
+// Sees: statuses that step back between two answers of one node, answers that are behind the disk.
+// Cannot see: another node that has not heard of it yet, which may be behind. Excuses: a disk that
+// somebody exchanged; parts of a status that follow from clocks; where a member lies, records of
+// kinds that can be deleted.
+
+import type { CaCommand, WebRequest } from '../../core/contract/input.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
+import { bodyOf, factsOf } from '../actor/exchange-facts.ts';
+import { idOf, isAct } from '../actor/operator-acts.ts';
+import type { Checker, Finding } from '../check/checker.ts';
+import { CommandAnswers, type Told } from '../check/command-answers.ts';
+import { storyOf } from '../check/explanation.ts';
+import { hidesRung, type Shown, shownBy } from '../check/seen.ts';
+import type { Observation } from '../world/observation.ts';
+import type { WorldView } from '../world/world.ts';
+
+const KIND_OF: { readonly [route: string]: string } = {
+  account: 'account',
+  order: 'order',
+  finalize: 'order',
+  authz: 'authorization',
+};
+
+/** What has to be shown at least: what the node had shown or had on disk when it was asked. */
+interface Least {
+  readonly object: string;
+  readonly rank: number;
+  readonly why: string;
+}
+
+const STORED: { readonly [status: string]: number } = {
+  'account/deactivated': 1,
+  'account/revoked': 2,
+  'order/processing': 1,
+  'order/valid': 2,
+  'authorization/valid': 1,
+  'authorization/invalid': 2,
+  'authorization/deactivated': 3,
+  'authorization/revoked': 4,
+};
+
+/** What is known of one node. */
+interface AtNode {
+  /** The highest rung shown of each object. */
+  readonly best: Map<string, Shown>;
+  /** What it has done for operators. */
+  readonly did: Set<string>;
+  /** What answers to requests under way have to show. */
+  readonly open: Map<number, Least>;
+}
+
+export function monotonicitySeen(): Checker {
+  const nodes: AtNode[] = [];
+  const operators = new CommandAnswers();
+  return {
+    name: 'monotonicity-seen',
+    watches: ['start', 'step', 'visible', 'disk'],
+    observe: (observation, world) => {
+      const told = operators.see(observation);
+      const { node } = observation as Extract<Observation, { kind: 'start' }>;
+      const own = (nodes[node] ??= { best: new Map(), did: new Set(), open: new Map() });
+      if (told !== undefined) return doneAgain(own.did, told, node, world);
+      switch (observation.kind) {
+        case 'start':
+          own.open.clear();
+          return undefined;
+        case 'disk':
+          own.best.clear();
+          own.did.clear();
+          return undefined;
+        case 'step':
+          ask(own, observation, world);
+          return undefined;
+        case 'visible':
+          return answer(own, observation, world);
+        default:
+          return undefined;
+      }
+    },
+    atEnd: () => [],
+  };
+}
+
+function ask(
+  { best, open }: AtNode,
+  { node, input }: Extract<Observation, { kind: 'step' }>,
+  world: WorldView,
+): void {
+  if (input.kind !== 'request') return;
+  const least = leastOf(input.web, node, best, world);
+  if (least !== undefined) open.set(input.request, least);
+}
+
+function answer(
+  { best, open }: AtNode,
+  { node, effect }: Extract<Observation, { kind: 'visible' }>,
+  world: WorldView,
+): Finding | undefined {
+  if (effect.kind !== 'respond') return undefined;
+  const least = open.get(effect.request);
+  open.delete(effect.request);
+  // What another node has answered is that one's word.
+  const shown = effect.response.from === undefined ? shownBy(effect.response) : undefined;
+  if (shown === undefined) return undefined;
+  note(best, shown);
+  return least?.object === shown.object ? judge(world, node, least, shown) : undefined;
+}
+
+function note(best: Map<string, Shown>, shown: Shown): void {
+  if ((best.get(shown.object)?.rank ?? -1) >= shown.rank) return;
+  best.set(shown.object, shown);
+}
+
+/** To be told twice that something was changed means that it went back meanwhile. */
+function doneAgain(
+  did: Set<string>,
+  { command, response }: Told,
+  node: number,
+  world: WorldView,
+): Finding | undefined {
+  if (!isAct(command.kind) || bodyOf(response)['changed'] === undefined) return undefined;
+  // What is revoked for a recall is left as it is when that is off.
+  if (command.kind === 'revoke' && bodyOf(response)['status'] !== 'revoked') return undefined;
+  const id = idOf(command as CaCommand);
+  const act = `${command.kind} ${id}`;
+  // What was revoked for another reason can still be said to be compromised, once.
+  const isMore = command.kind === 'revoke' && command.reason === REVOCATION_REASONS.keyCompromise;
+  const whole = isMore ? `${act} as compromised` : act;
+  const isAgain = did.has(whole) && bodyOf(response)['changed'] === true;
+  did.add(act).add(whole);
+  if (!isAgain) return undefined;
+  const end = `n${node} has done ${act} once more, but it had told so before`;
+  return { promise: 'nothing goes back', nodes: [node], story: storyOf(world, id, end) };
+}
+
+function leastOf(
+  web: WebRequest,
+  node: number,
+  best: ReadonlyMap<string, Shown>,
+  world: WorldView,
+): Least | undefined {
+  const { route, ids } = factsOf(web);
+  const kind = KIND_OF[route];
+  if (kind === undefined) return undefined;
+  const object = `${kind}/${ids[0]}`;
+  const shown = best.get(object);
+  const stored = storedRank(kind, world.nodes[node]!.disk.get(kind, ids[0]!));
+  if (shown === undefined && stored === 0) return undefined;
+  if (shown !== undefined && shown.rank >= stored) {
+    return { object, rank: shown.rank, why: `had shown it as ${shown.status}` };
+  }
+  return { object, rank: stored, why: 'had more on disk' };
+}
+
+function storedRank(kind: string, record: Record | undefined): number {
+  return STORED[`${kind}/${String(record?.fields['status'])}`] ?? 0;
+}
+
+function judge(world: WorldView, node: number, least: Least, shown: Shown): Finding | undefined {
+  if (shown.rank >= least.rank) return undefined;
+  if (hidesRung(shown) && least.rank <= 1) return undefined;
+  const end = `n${node} shows ${shown.object} as ${shown.status}, but it ${least.why}`;
+  return { promise: 'nothing goes back', nodes: [node], story: storyOf(world, shown.id, end) };
+}

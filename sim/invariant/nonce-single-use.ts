@@ -1,0 +1,184 @@
+// Is every nonce accepted at most once, and refused only for a reason (RFC 8555 §6.5)?
+// Sees: a second acceptance, on whichever nodes; acceptance of a nonce that neither this process nor
+// another node ever issued; badNonce for one of its own that is fresh and unspent. A request that goes
+// on to the maker of its object brings a spent nonce: that is good once there, and once more where it
+// was spent, when the maker does not answer. Cannot see: which
+// of two refusals was meant, where a request is wrong in more than its nonce; whether another node
+// could have been asked. A refusal is right for a nonce that another request has, too, that is of an
+// earlier process or of another node, that is forged, too old, or out of the window.
+
+import type { WebResponse } from '../../core/contract/effect.ts';
+import { LIMITS } from '../../core/contract/limits.ts';
+import type { Now } from '../../core/lib/time.ts';
+import { factsOf, headerOf, problemOf } from '../actor/exchange-facts.ts';
+import type { Checker, Finding } from '../check/checker.ts';
+import { storyOf } from '../check/explanation.ts';
+import type { Observation } from '../world/observation.ts';
+import type { WorldView } from '../world/world.ts';
+
+const PROMISE = 'a nonce is good exactly once';
+const AGAIN = 'was accepted a second time';
+/** Time stamps in nonces are whole seconds. */
+const SECOND_MS = 1000;
+
+/** Problems that only a handler reports: whoever gets one has spent its nonce. */
+const OF_HANDLERS: ReadonlySet<string> = new Set([
+  'alreadyRevoked',
+  'badCSR',
+  'badRevocationReason',
+  'invalidContact',
+  'invalidProfile',
+  'orderNotReady',
+  'rejectedIdentifier',
+  'unsupportedContact',
+  'unsupportedIdentifier',
+]);
+
+interface Issued {
+  /** How many were issued before it. */
+  readonly number: number;
+  readonly monoMs: number;
+}
+
+/** What there is to know of nonces across all nodes. */
+interface Ledger {
+  /** How many requests have brought a nonce by now, whichever was or will be decided first. */
+  readonly used: Map<string, number>;
+  readonly accepted: Set<string>;
+  /** Those of requests that were taken from the node which had spent them. */
+  readonly taken: Set<string>;
+  /** The node that issued a nonce, in whichever of its processes. */
+  readonly issuers: Map<string, number>;
+}
+
+/** What one process knows of nonces. */
+interface Book {
+  issued: number;
+  readonly fresh: Map<string, Issued>;
+  /** Requests that have no answer yet. */
+  readonly open: Map<number, Open>;
+}
+
+interface Open {
+  readonly nonce: string;
+  /** Another node has spent it, and says so. */
+  readonly isSpent: boolean;
+  /** It was spent here, and the request went on. */
+  hasGone: boolean;
+}
+
+export function nonceSingleUse(): Checker {
+  const books: Book[] = [];
+  const ledger: Ledger = {
+    used: new Map(),
+    accepted: new Set(),
+    taken: new Set(),
+    issuers: new Map(),
+  };
+  return {
+    name: 'nonce-single-use',
+    watches: ['start', 'step'],
+    observe: (observation, world) => {
+      if (observation.kind === 'start') books[observation.node] = newBook();
+      if (observation.kind !== 'step') return undefined;
+      return judge(ledger, books[observation.node]!, observation, world);
+    },
+    atEnd: () => [],
+  };
+}
+
+function newBook(): Book {
+  return { issued: 0, fresh: new Map(), open: new Map() };
+}
+
+function judge(
+  ledger: Ledger,
+  book: Book,
+  { node, input, effects, now }: Extract<Observation, { kind: 'step' }>,
+  world: WorldView,
+): Finding | undefined {
+  if (input.kind === 'request' && input.web.method === 'POST') {
+    const { nonce } = factsOf(input.web);
+    if (nonce !== undefined) {
+      const isSpent = input.via?.isSpent === true;
+      book.open.set(input.request, { nonce, isSpent, hasGone: false });
+      const isFirst = input.via === undefined;
+      if (isFirst) ledger.used.set(nonce, (ledger.used.get(nonce) ?? 0) + 1);
+    }
+  }
+  if (input.kind === 'abandon') book.open.delete(input.request);
+  const give = (response: WebResponse): void => {
+    issue(ledger, book, node, response, now, world.options.nonceWindow);
+  };
+  let finding: Finding | undefined;
+  for (const effect of effects) {
+    if (effect.kind === 'relay' && effect.isSpent) {
+      const open = book.open.get(effect.request)!;
+      open.hasGone = true;
+      if (ledger.accepted.has(open.nonce)) finding ??= found(world, node, open.nonce, AGAIN);
+      ledger.accepted.add(open.nonce);
+    }
+    if (effect.kind !== 'respond') continue;
+    const open = book.open.get(effect.request);
+    book.open.delete(effect.request);
+    // Another node has answered, and was looked at when it did.
+    if (effect.response.from !== undefined) continue;
+    if (open !== undefined && !open.hasGone) {
+      const wrong = wrongWith(ledger, book, node, open, effect.response, now, world);
+      if (wrong !== undefined) finding ??= found(world, node, open.nonce, wrong);
+    }
+    give(effect.response);
+  }
+  return finding;
+}
+
+function wrongWith(
+  { used, accepted, taken, issuers }: Ledger,
+  book: Book,
+  node: number,
+  { nonce, isSpent }: Open,
+  response: WebResponse,
+  now: Now,
+  world: WorldView,
+): string | undefined {
+  const problem = problemOf(response);
+  const issued = book.fresh.get(nonce);
+  if (problem === undefined || OF_HANDLERS.has(problem)) {
+    const isForeign = issuers.has(nonce) && issuers.get(nonce) !== node;
+    if (issued === undefined && !isForeign) return 'was accepted, but this process never issued it';
+    const before = isSpent ? taken : accepted;
+    if (before.has(nonce)) return AGAIN;
+    before.add(nonce);
+    return undefined;
+  }
+  if (problem !== 'badNonce' || issued === undefined) return undefined;
+  if ((used.get(nonce) ?? 0) > 1) return undefined;
+  const isOut = issued.number + world.options.nonceWindow <= book.issued;
+  const isOld = now.monoMs - issued.monoMs + SECOND_MS > LIMITS.nonceLifetimeMs;
+  return isOut || isOld ? undefined : 'was refused, although it is fresh and was never used';
+}
+
+function issue(
+  ledger: Ledger,
+  book: Book,
+  node: number,
+  response: WebResponse,
+  now: Now,
+  window: number,
+): void {
+  const nonce = headerOf(response, 'Replay-Nonce');
+  if (nonce === undefined) return;
+  book.issued++;
+  ledger.issuers.set(nonce, node);
+  book.fresh.set(nonce, { number: book.issued, monoMs: now.monoMs });
+  if (book.fresh.size <= 2 * window) return;
+  // Out of every window: as good as never issued.
+  const [oldest] = book.fresh.keys();
+  book.fresh.delete(oldest!);
+  ledger.used.delete(oldest!);
+}
+
+function found(world: WorldView, node: number, nonce: string, wrong: string): Finding {
+  const story = storyOf(world, nonce, `n${node}: the nonce ${nonce} ${wrong}`);
+  return { promise: PROMISE, nodes: [node], story };
+}

@@ -1,0 +1,143 @@
+// Is a client ever shown an older state than before, or refused a good nonce, whichever nodes it asks?
+// While all nodes are there and nothing is wrong with network and clocks, nobody has a reason to.
+// Sees: orders and authorizations that go back from one node's answer to another's, or are not there
+// any more; badNonce for a nonce that is used for the first time. Cannot see: accounts, which any node
+// may change. Excuses: every world with faults, with nodes of older versions, or with nodes that come
+// and go; and the time until all have met.
+
+import { factsOf, headerOf, problemOf } from '../actor/exchange-facts.ts';
+import type { Checker, Finding } from '../check/checker.ts';
+import { storyOf } from '../check/explanation.ts';
+import { hidesRung, shownBy } from '../check/seen.ts';
+import { HOUR } from '../lib/clock.ts';
+import type { OptionName, Options } from '../plan/options.ts';
+import type { Observation } from '../world/observation.ts';
+import type { WorldView } from '../world/world.ts';
+
+const PROMISE = 'a client never notices that there are several nodes';
+/** What must be 0 in a world where nobody has a reason. */
+const REASONS: readonly OptionName[] = [
+  'lossPpm',
+  'duplicatePpm',
+  'corruptPpm',
+  'skewMs',
+  'driftPpm',
+  'clockJumpsPerHour',
+  'crashesPerHour',
+  'pausesPerHour',
+  'diskFaultsPerHour',
+  'restoresPerHour',
+  'emptiesPerHour',
+  'damagesPerHour',
+  'clonesPerHour',
+  'partitionsPerHour',
+  'linkFaultsPerHour',
+  'joins',
+  'removals',
+  'rotationsPerHour',
+  'liars',
+  'older',
+];
+/** Rounds after which all nodes have met and serve. */
+const ROUNDS = 5;
+const MS = 1000;
+/** What was shown longer ago may have expired, and be gone. */
+const LASTING_US = 12 * HOUR;
+
+const KIND_OF: { readonly [route: string]: string } = {
+  order: 'order',
+  finalize: 'order',
+  authz: 'authorization',
+  challenge: 'authorization',
+};
+
+/** What clients were shown of an object. */
+interface Shown {
+  readonly rank: number;
+  readonly atUs: number;
+}
+
+interface WatchedRequest {
+  /** The highest rung of its object that any client was shown before; undefined: it was not shown. */
+  readonly rank: number | undefined;
+  readonly object: string;
+  readonly isFirstUse: boolean;
+}
+
+export function oldStates(): Checker {
+  const best = new Map<string, Shown>();
+  /** When each nonce was given out; undefined for those that were used. */
+  const nonces = new Map<string, number | undefined>();
+  const open = new Map<number, WatchedRequest>();
+  let isCalm: boolean | undefined;
+  return {
+    name: 'old-states',
+    watches: ['call', 'reply', 'fault', 'crash', 'stop', 'disk', 'dropped'],
+    observe: (observation, world) => {
+      if (observation.kind !== 'call' && observation.kind !== 'reply') {
+        isCalm = false;
+        return undefined;
+      }
+      isCalm ??= hasNoReason(world.options);
+      if (!isCalm) return undefined;
+      if (observation.kind === 'call') {
+        open.set(observation.call, callOf(observation, best, nonces));
+        return undefined;
+      }
+      const { reply, atUs } = observation;
+      const nonce = reply.kind === 'response' && headerOf(reply.response, 'Replay-Nonce');
+      if (nonce) nonces.set(nonce, atUs);
+      const call = open.get(observation.call);
+      open.delete(observation.call);
+      return call && judge(call, observation, best, world);
+    },
+    atEnd: () => [],
+  };
+}
+
+function hasNoReason(options: Options): boolean {
+  return REASONS.every((name) => options[name] === 0);
+}
+
+function callOf(
+  { web, atUs }: Extract<Observation, { kind: 'call' }>,
+  best: ReadonlyMap<string, Shown>,
+  nonces: Map<string, number | undefined>,
+): WatchedRequest {
+  const { route, ids, nonce, bend } = factsOf(web);
+  const object = `${KIND_OF[route]}/${ids[0]}`;
+  const givenUs = nonce === undefined || !nonces.has(nonce) ? atUs : nonces.get(nonce);
+  const isGood = givenUs !== undefined && atUs - givenUs < LASTING_US;
+  const isFirstUse = nonce !== undefined && bend === undefined && isGood;
+  if (nonce !== undefined) nonces.set(nonce, undefined);
+  const shown = bend === undefined ? best.get(object) : undefined;
+  const isRecent = shown !== undefined && atUs - shown.atUs < LASTING_US;
+  return { object, rank: isRecent ? shown.rank : undefined, isFirstUse };
+}
+
+function judge(
+  { object, rank, isFirstUse }: WatchedRequest,
+  { node, reply, atUs }: Extract<Observation, { kind: 'reply' }>,
+  best: Map<string, Shown>,
+  world: WorldView,
+): Finding | undefined {
+  if (reply.kind !== 'response') return undefined;
+  const { response } = reply;
+  const shown = shownBy(response);
+  if (shown !== undefined) {
+    const rank = Math.max(best.get(shown.object)?.rank ?? 0, shown.rank);
+    best.set(shown.object, { rank, atUs });
+  }
+  if (atUs < ROUNDS * world.options.gossipIntervalMs * MS) return undefined;
+  const wrong = (what: string): Finding => {
+    const end = `n${node} ${what}, and nothing is wrong with the cluster`;
+    return { promise: PROMISE, nodes: [node], story: storyOf(world, object.split('/')[1]!, end) };
+  };
+  if (problemOf(response) === 'badNonce' && isFirstUse) return wrong('refuses a good nonce');
+  if (rank === undefined) return undefined;
+  // An authorization need not have the challenge that was asked for.
+  const isUnknown = response.status === 404 && response.route !== 'challenge';
+  if (isUnknown) return wrong(`knows nothing of ${object}, which a client was shown`);
+  const isBehind = shown?.object === object && shown.rank < rank && !hidesRung(shown);
+  return isBehind ? wrong(`shows ${object} as ${shown.status}, after more was shown`) : undefined;
+}

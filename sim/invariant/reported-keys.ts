@@ -1,0 +1,66 @@
+// Is a key that was reported as compromised certified never again, by any node that has heard of it?
+// Sees: a certificate that a node makes although it knows of the report, also where it was asked for before.
+// Cannot see: nodes that have yet to hear of it, which may make one. Excuses: nothing.
+
+import type { Record } from '../../core/crdt/record.ts';
+import { certificateSpec } from '../../core/object/records.ts';
+import type { Checker, Finding } from '../check/checker.ts';
+import { originOf, recordText, storyOf } from '../check/explanation.ts';
+import type { Observation } from '../world/observation.ts';
+import type { WorldView } from '../world/world.ts';
+
+/** What one process knows, by id. */
+interface AtNode {
+  readonly reported: Set<string>;
+  readonly certificates: Set<string>;
+}
+
+export function reportedKeys(): Checker {
+  const nodes: AtNode[] = [];
+  return {
+    name: 'reported-keys',
+    watches: ['start', 'step'],
+    observe: (observation, world) => {
+      if (observation.kind === 'start') {
+        const known: AtNode = { reported: new Set(), certificates: new Set() };
+        for (const record of observation.disk.records()) note(known, record);
+        nodes[observation.node] = known;
+      }
+      return observation.kind === 'step'
+        ? judge(nodes[observation.node]!, observation, world)
+        : undefined;
+    },
+    atEnd: () => [],
+  };
+}
+
+function judge(
+  known: AtNode,
+  { node, effects }: Extract<Observation, { kind: 'step' }>,
+  world: WorldView,
+): Finding | undefined {
+  const own = originOf(world.nodes[node]!.disk);
+  let finding: Finding | undefined;
+  for (const record of effects.flatMap((effect) =>
+    effect.kind === 'persist' ? effect.records : [],
+  )) {
+    const isNew = isMade(record) && !known.certificates.has(record.id) && record.dot.origin === own;
+    if (isNew && known.reported.has(certificateSpec(record).spkiHash)) {
+      const end = `n${node} makes ${recordText(record)} for a key that was reported`;
+      const story = storyOf(world, record.id, end);
+      finding ??= { promise: 'a reported key is certified never again', nodes: [node], story };
+    }
+    note(known, record);
+  }
+  return finding;
+}
+
+function note({ reported, certificates }: AtNode, record: Record): void {
+  if (record.kind === 'compromised-key') reported.add(record.id);
+  if (isMade(record)) certificates.add(record.id);
+}
+
+/** That a certificate was replaced can be known before the certificate itself. */
+function isMade({ kind, fields }: Record): boolean {
+  return kind === 'certificate' && fields['made'] !== undefined;
+}

@@ -1,0 +1,225 @@
+// Are the rules of the operator kept on every node, whoever made the account? A node begins no order and
+// signs no certificate for a name that they close, and nobody has more than they allow in an hour, or is turned
+// away before that.
+// Sees: orders and signatures for closed names, one order, account or mail too many, refusals for which there was room.
+// Cannot see: what one client has on nodes that have not heard of each other.
+// Excuses: what was there before a process began, which does not count.
+
+import type { IssueRequest } from '../../core/contract/issuance.ts';
+import type { Policy } from '../../core/contract/policy.ts';
+import { valueOf } from '../../core/crdt/lattice.ts';
+import type { Record } from '../../core/crdt/record.ts';
+import type { Now } from '../../core/lib/time.ts';
+import { authorizationSpec, orderSpec, registerMember } from '../../core/object/records.ts';
+import { factsOf, problemOf } from '../actor/exchange-facts.ts';
+import type { Checker, Finding } from '../check/checker.ts';
+import { originOf, recordText, storyOf } from '../check/explanation.ts';
+import { isClosedNow, mayOrder } from '../check/model-rules.ts';
+import type { Observation } from '../world/observation.ts';
+import type { WorldView } from '../world/world.ts';
+
+const HOUR_MS = 3_600_000;
+/** Who is turned away waits for so much too long at most. */
+const SLOT_MS = 300_000;
+const COUNTED = new Set(['order', 'account', 'authorization']);
+const ROUTES = new Set(['new-order', 'new-account', 'new-authz']);
+
+/** What one process knows. */
+interface AtNode {
+  policy: Policy;
+  readonly known: Set<string>;
+  /** The account of each order that it has written, durably or not. */
+  readonly accounts: Map<string, string>;
+  /** When there was another one of an account, a name or a client, by the clock of the node. */
+  readonly moments: Map<string, number[]>;
+  readonly open: Map<number, { readonly account: string | undefined; readonly client: string }>;
+}
+
+export function rules(): Checker {
+  const nodes: AtNode[] = [];
+  return {
+    name: 'rules',
+    watches: ['start', 'step'],
+    observe: (observation, world) => {
+      if (observation.kind === 'start') {
+        const { policy } = world.nodes[observation.node]!;
+        const records = policy.rules === undefined ? [] : [...observation.disk.records()];
+        const known = records.filter(({ kind }) => COUNTED.has(kind));
+        nodes[observation.node] = {
+          policy,
+          known: new Set(known.map(({ id }) => id)),
+          accounts: new Map(),
+          moments: new Map(),
+          open: new Map(),
+        };
+      }
+      return observation.kind === 'step'
+        ? follow(nodes[observation.node]!, observation, world)
+        : undefined;
+    },
+    atEnd: () => [],
+  };
+}
+
+function follow(
+  at: AtNode,
+  { node, now, input, effects }: Extract<Observation, { kind: 'step' }>,
+  world: WorldView,
+): Finding | undefined {
+  if (input.kind === 'configure') at.policy = input.policy;
+  if (at.policy.rules === undefined) return undefined;
+  if (input.kind === 'request') {
+    const { route, account } = factsOf(input.web);
+    if (ROUTES.has(route)) at.open.set(input.request, { account, client: input.web.client ?? '' });
+  }
+  let finding: Finding | undefined;
+  for (const effect of effects) {
+    if (effect.kind === 'persist') {
+      for (const record of effect.records) {
+        if (record.kind === 'order') at.accounts.set(record.id, orderSpec(record).account);
+        if (!COUNTED.has(record.kind) || at.known.has(record.id)) continue;
+        at.known.add(record.id);
+        const isOwn = record.dot.origin === originOf(world.nodes[node]!.disk);
+        const fault = isOwn ? faultOf(at, record, now, world, node) : undefined;
+        count(at, record, now);
+        if (fault === undefined) continue;
+        const end = `n${node} writes ${recordText(record)}: ${fault}`;
+        finding ??= found(world, node, record.id, end);
+      }
+    }
+    if (effect.kind === 'issue') finding ??= signing(at, effect.request, world, node);
+    if (effect.kind !== 'respond') continue;
+    const asked = at.open.get(effect.request);
+    at.open.delete(effect.request);
+    const { response } = effect;
+    if (asked === undefined || response.from !== undefined) continue;
+    if (problemOf(response) !== 'rateLimited' || isFull(at, asked, now)) continue;
+    const who = asked.account ?? asked.client;
+    finding ??= found(world, node, who, `n${node} turns ${who} away, and there was room`);
+  }
+  return finding;
+}
+
+/** The rules in force when the signer is called count, whenever the order was placed. */
+function signing(
+  { policy, accounts }: AtNode,
+  { order, identifiers }: IssueRequest,
+  world: WorldView,
+  node: number,
+): Finding | undefined {
+  const { disk } = world.nodes[node]!;
+  const stored = disk.get('order', order);
+  const account = accounts.get(order) ?? (stored && orderSpec(stored).account);
+  const shelf = { policy, get: (kind: string, id: string) => disk.get(kind, id) };
+  const closed = identifiers.find((name) => !mayOrder(shelf, account ?? '', name));
+  return closed && found(world, node, order, `n${node} signs for ${closed.value}, which is closed`);
+}
+
+/** Why a node should not have made this. */
+function faultOf(
+  { policy, moments }: AtNode,
+  record: Record,
+  { monoMs }: Now,
+  world: WorldView,
+  node: number,
+): string | undefined {
+  if (record.kind === 'order') {
+    const { disk } = world.nodes[node]!;
+    const shelf = { policy, get: (kind: string, id: string) => disk.get(kind, id) };
+    if (isClosedNow(shelf, record)) return 'a name of it is closed for this account';
+  }
+  const full = limitsOf(policy, record, accountOf(record, world, node)).find(([key, most]) => {
+    return since(moments.get(key), monoMs - HOUR_MS) >= most;
+  });
+  return full && `${full[0]} has had ${full[1]}`;
+}
+
+function accountOf(record: Record, { nodes }: WorldView, node: number): Record | undefined {
+  if (record.kind === 'account') return undefined;
+  const { account } = record.kind === 'order' ? orderSpec(record) : authorizationSpec(record);
+  return nodes[node]!.disk.get('account', account);
+}
+
+/** How often within an hour there may be one of these. */
+function limitsOf(
+  { rules: all, mail }: Policy,
+  record: Record,
+  account: Record | undefined,
+): readonly (readonly [key: string, most: number])[] {
+  const kid = String(account && registerMember(account, 'eab', 'kid'));
+  const mosts: { readonly [what: string]: number | undefined } = {
+    account: [all?.accounts.get(account?.id ?? ''), all?.bindings.get(kid), all].find((one) => {
+      return one?.ordersPerHour !== undefined;
+    })?.ordersPerHour,
+    name: all?.nameOrdersPerHour,
+    client: all?.clientOrdersPerHour,
+    registrar: all?.clientAccountsPerHour,
+    mails: mail?.mailsPerAccountHour,
+    mailbox: mail?.mailsPerMailboxHour,
+  };
+  return keysOf(record).flatMap((key) => {
+    const most = mosts[key.split(' ')[0]!];
+    return most === undefined ? [] : [[key, most] as const];
+  });
+}
+
+function count({ moments }: AtNode, record: Record, { wallMs, monoMs }: Now): void {
+  const { createdMs } = valueOf(record.fields['made']) as { readonly createdMs: number };
+  // Of one that comes late it does not matter how much there was.
+  if (createdMs < wallMs - HOUR_MS) return;
+  for (const key of keysOf(record)) moments.set(key, [...(moments.get(key) ?? []), monoMs]);
+}
+
+/** Whom or what it counts for; what is renewed without being asked counts for nobody. */
+function keysOf(record: Record): readonly string[] {
+  if (record.kind === 'account') {
+    return [`registrar ${String(registerMember(record, 'made', 'client'))}`];
+  }
+  if (record.kind === 'authorization') {
+    const { account, identifier, alone } = authorizationSpec(record);
+    if (identifier.type === 'email') return [`mails ${account}`, `mailbox ${identifier.value}`];
+    if (alone === undefined) return [];
+    return keysFor(account, [identifier], alone.client).map((key) => `${key} alone`);
+  }
+  const { account, identifiers, client, renewalOf } = orderSpec(record);
+  return renewalOf === undefined ? keysFor(account, identifiers, client) : [];
+}
+
+function keysFor(
+  account: string,
+  names: readonly { readonly value: string }[],
+  client: string | undefined,
+): readonly string[] {
+  return [`account ${account}`, ...names.map(({ value }) => `name ${value}`), `client ${client}`];
+}
+
+/** Whether there can have been too many of anything that such a refusal is about. */
+function isFull(
+  { policy: { rules: all, mail }, moments }: AtNode,
+  { account, client }: { readonly account: string | undefined; readonly client: string },
+  { monoMs }: Now,
+): boolean {
+  if (all === undefined) return false;
+  const mosts = [all, ...all.bindings.values(), ...all.accounts.values()].flatMap((one) => {
+    return one.ordersPerHour ?? [];
+  });
+  return [...moments].some(([key, times]) => {
+    const [what, who] = key.split(' ');
+    const recent = since(times, monoMs - HOUR_MS - SLOT_MS);
+    if (what === 'account') return who === account && recent >= Math.min(...mosts);
+    if (what === 'mails') return who === account && recent >= mail!.mailsPerAccountHour;
+    if (what === 'mailbox') return recent >= mail!.mailsPerMailboxHour;
+    if (what === 'name') return recent >= all.nameOrdersPerHour!;
+    if (what === 'client') return who === client && recent >= all.clientOrdersPerHour!;
+    return who === client && recent >= all.clientAccountsPerHour!;
+  });
+}
+
+function since(times: readonly number[] | undefined, fromMs: number): number {
+  return times?.filter((atMs) => atMs > fromMs).length ?? 0;
+}
+
+function found(world: WorldView, node: number, id: string, end: string): Finding {
+  const promise = 'the rules for accounts are kept on every node';
+  return { promise, nodes: [node], story: storyOf(world, id, end) };
+}

@@ -1,0 +1,73 @@
+// Who takes part in a run by default, and what a seed is planned with: the lists to add to.
+// Invariant: the order is part of the trace; append only.
+
+import { clients } from './actor/client.ts';
+import { planClients } from './actor/client-plan.ts';
+import { operators, planOperators, planRotations } from './actor/operator.ts';
+import { planLogins, planStaff } from './actor/operator-accounts.ts';
+import { planRecalls } from './actor/recalls.ts';
+import { planTasks } from './actor/server-tasks.ts';
+import type { MarkName } from './check/marks.ts';
+import { CHECKERS } from './invariant/all.ts';
+import { planFaults } from './plan/faults.ts';
+import { planMembers } from './plan/members.ts';
+import type { Options } from './plan/options.ts';
+import { type Plan, type Planner, planOf } from './plan/plan.ts';
+import type { ActorFactory } from './world/world.ts';
+
+export { CHECKERS };
+export const PLANNERS: readonly Planner[] = [
+  planFaults,
+  planClients,
+  planOperators,
+  planRotations,
+  planMembers,
+  planStaff,
+  planLogins,
+  planRecalls,
+  planTasks,
+];
+export const ACTORS: readonly ActorFactory[] = [clients, operators];
+
+/**
+ * Situations a swarm must reach, when it has so many seeds. Each comes about in one world of twelve
+ * at least, so a swarm that misses one has lost it: one in thousands does so by chance.
+ */
+export const REQUIRED_MARKS: readonly MarkName[] = [
+  'records merged from a peer',
+  'concurrent versions were joined',
+  'a page was not the last',
+  'a call carried what the peer lacked',
+  'a nonce was redeemed remotely',
+  'the issuer of a nonce answered',
+  'the maker of an object answered',
+  'a request was served in the place of the maker',
+  'the cluster was asked before a refusal',
+  'the cluster was asked before a key is bound',
+  'a lease was taken over',
+  'an operator was obeyed: revoke',
+  'an operator was obeyed: deactivate',
+  'an operator was obeyed: revoke-eab',
+  'an operator was obeyed: delete-operator',
+  'an operator was obeyed: recall',
+  'an operator was let in',
+  'an operator was refused',
+  'an account needed an external account key',
+  'a key was replaced',
+  'a node joined',
+  'a node was removed for good',
+  'a removed node came back',
+  'a message was refused: not a member',
+  'a message was refused: clocks differ',
+  'a crash lost changes',
+  'a commit failed',
+  'a backup was put back',
+  'a node came back empty',
+  'a disk lost a record',
+];
+export const REQUIRED_MARKS_SEEDS = 100;
+
+/** The plan of a seed with everything that takes part by default. */
+export function defaultPlan(seed: number, overrides: Partial<Options> = {}): Plan {
+  return planOf(seed, overrides, PLANNERS);
+}

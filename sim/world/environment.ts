@@ -1,0 +1,47 @@
+// What the parts of a world (machines, network, faults) share with each other, and the parts of a
+// build that a test may exchange to prove that a defect is found.
+// Invariant: nothing here decides anything.
+
+import type { Effect } from '../../core/contract/effect.ts';
+import type { IssueAnswer, IssueRequest } from '../../core/contract/issuance.ts';
+import type { Node } from '../../core/node.ts';
+import type { Draws } from '../lib/prng.ts';
+import type { Queue } from '../lib/queue.ts';
+import type { Options } from '../plan/options.ts';
+import type { Machine } from './machine.ts';
+import type { Network } from './network.ts';
+import type { Observation } from './observation.ts';
+import type { Internet } from './world.ts';
+
+export interface Environment {
+  readonly queue: Queue;
+  readonly draws: Draws;
+  readonly options: Options;
+  readonly network: Network;
+  readonly build: Build;
+  readonly digestKey: readonly [number, number, number, number];
+  /** Names and indexes of machines, as peers know each other. */
+  nodeName(index: number): string;
+  nodeIndex(name: string): number;
+  /** The node id that runs at an endpoint. */
+  idOf(index: number): string;
+  /** Starts of the machine so far: each process has fast keys of its own. */
+  bootOf(index: number): number;
+  internet(): Internet;
+  observe(observation: Observation): void;
+  mark(name: string, node: number): void;
+  buildCrl(machine: Machine, effect: Extract<Effect, { kind: 'build-crl' }>): Uint8Array;
+  /** The core threw: a bug of its own. */
+  broken(node: number, occasion: string, error: unknown): void;
+  /** A process has ended; somebody starts it after `downUs`, or 0: when they come to it. */
+  died(node: number, downUs: number): void;
+}
+
+/** What a test build may replace by something defective. */
+export interface Build {
+  /** A node on what the machine's disk holds. */
+  createNode(machine: Machine, env: Environment): Node;
+  issue(request: IssueRequest, node: number): IssueAnswer;
+  /** Whether effects become visible only once the changes before them are durable. */
+  readonly waitsForDisk: boolean;
+}
