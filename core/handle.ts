@@ -81,7 +81,7 @@ export function handle(
     case 'command':
       return command(tx, held, cluster, unready, input);
     case 'job':
-      if (mustPause(tx, held, input)) return { wait: { key: INDEXING, ms: LIMITS.indexPauseMs } };
+      if (mustPause(tx, held, input)) return { wait: { key: INDEXING, ms: LIMITS.jobPauseMs } };
       if (isLogChore(input)) {
         return { next: doLogChore(tx, held.keeper, input, unready === undefined) };
       }

@@ -373,7 +373,7 @@ export class Node {
     job.memory.asked = 'in part';
     forgetRows(job.memory);
     this.#effects.push({ kind: 'mark', name: `the cluster was asked before ${reason.before}` });
-    const untilMonoMs = this.#now.monoMs + 2 * LIMITS.catchUpMs;
+    const untilMonoMs = this.#now.monoMs + 2 * LIMITS.barrierMs;
     this.#waiting.enter(job, this.#cluster!.catchUp.enter(), untilMonoMs);
   }
 

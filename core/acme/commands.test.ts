@@ -249,7 +249,7 @@ test('nothing is refused for good while a member does not answer', () => {
   cluster.run(2);
   const rig = cluster.rig('a');
   // Nothing is delivered while it waits.
-  rig.settle = () => rig.advance(LIMITS.catchUpMs);
+  rig.settle = () => rig.advance(LIMITS.barrierMs);
   const reply = administer(rig, { kind: 'revoke', serial: 'ab' });
   denied(reply, 503, /certificate not found.* some nodes are unreachable/, /retry/);
   assert.is(reply.body['code'], 'peers_unreachable');

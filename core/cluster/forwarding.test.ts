@@ -236,7 +236,7 @@ test('what a node knows its client finds there, also where the maker has not hea
   const fresh = refused.header('replay-nonce')!;
   assert.is(client.post(path(certificate), undefined, { nonce: fresh }).status, 200);
   const unknown = path(certificate).replace(/cert\/../, 'cert/ff');
-  cluster.run(LIMITS.lastWordsMs / 1000);
+  cluster.run(LIMITS.recentlyGoneMs / 1000);
   const other = nonceOf(client, cluster.rig('c'));
   assert.is(client.post(unknown, undefined, { nonce: other }).status, 404);
 });

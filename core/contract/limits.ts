@@ -1,35 +1,14 @@
-// Every bound of the core, by name, and what they must satisfy among themselves.
+// The bounds of the features, on top of those of the runtime, and the relations between them.
 // Invariant: nothing in the core grows without one of these. Never here: what an operator sets
-// (policy) and bounds of the shell (io/).
+// (policy.ts), or bounds of the shell (io/).
 
 import { assert } from '../lib/assert.ts';
+import { LIMITS as RUNTIME_LIMITS } from '../lib/limits.ts';
 
 export const LIMITS = {
-  /** Records kept warm. About 2 KiB each, so some 16 MiB. */
-  cacheRecords: 8_192,
-  /** Of so many records kept warm, one is also remembered by its number, for peers. */
-  cachePerRecent: 4,
-  /** Records merged at once of which none is kept warm for its own sake. */
-  bulkRecords: 256,
-  /** Local records written at once that are kept warm. */
-  fewRecords: 32,
-  /** After a client's request, how long pages stay small. */
-  quietMs: 2000,
-  /** Bits that tell what a database does not hold: of a million records all but a few. */
-  writtenFilterBits: 67_108_864,
-  /** Inputs that wait for a load or for a record to change, all together. */
-  parkedInputs: 10_000,
-  /** How often one input may be run again because what it needs was not warm. */
-  loadsPerInput: 64,
-  /** How many of these ask only for what is not warm; later ones for all that was not. */
-  loadsApart: 3,
-  /** How often rows are read anew because the replica moved on meanwhile. */
-  rereads: 8,
-  /** Records one page of a selection brings. */
-  selectionPage: 500,
-  /** Authorizations that are indexed at once after a start, and the pause before the next ones. */
+  ...RUNTIME_LIMITS,
+  /** Authorizations that are indexed at once after a start. */
   indexPage: 200,
-  indexPauseMs: 100,
   /** Valid authorizations found by name without asking the database. */
   reusableAuthorizations: 8_192,
   /** Accounts, names and clients whose orders of the last hour are counted. */
@@ -46,21 +25,6 @@ export const LIMITS = {
   auditBacklogLines: 200,
   /** Operators that were not deleted. */
   operators: 200,
-  /** Nodes of one cluster, this one aside. */
-  members: 128,
-  /** Ids of removed nodes that are named to the shell; all of them are refused anyhow. */
-  removedMembers: 1024,
-  /**
-   * Incarnations a process takes because a peer says that it has forgotten events; then it skips
-   * numbers instead.
-   */
-  incarnationsPerProcess: 32,
-  /** Length of a node's URL, characters. */
-  nodeUrlLength: 512,
-  /** Length of a node's encapsulation key and of its certificate, characters each. */
-  nodeKeyLength: 4096,
-  /** Attempts to reach a configured peer before it is worth a warning: they take half a minute. */
-  introductionsBeforeWarning: 8,
 
   /** How long a request waits for another node; the shell gives up a little sooner. */
   relayMs: 5500,
@@ -74,12 +38,6 @@ export const LIMITS = {
   /** What the answer about a nonce carries at most. */
   redemptionRecords: 200,
   redemptionBytes: 262_144,
-  /** How long the members are asked for what seems not to exist; then nobody can say that. */
-  catchUpMs: 2_000,
-  /** How far apart such waves of asks begin at least: strangers can provoke them. */
-  catchUpPauseMs: 100,
-  /** For so long after a member has gone away, clients may come with what it told them last. */
-  lastWordsMs: 60_000,
 
   /** Certificates that the issuance log may lack, as far as this node remembers them. */
   logBacklog: 4_096,
@@ -145,33 +103,16 @@ export const LIMITS = {
 
   /** A request for something under way is answered no later than this. */
   longPollMs: 1000,
-  /** How often waiting requests are looked at for having waited long enough. */
-  waitCheckMs: 200,
   /** A finalize request waits this long for its certificate before it answers `processing`. */
   finalizeWaitMs: 10_000,
   /** What a client that must wait is told (Retry-After). */
   retryAfterSecs: 1,
-  /** How long expired orders and authorizations can still be looked at. */
-  expiredRetentionMs: 86_400_000,
-  /** For how long the clock must have said so before anything is removed: it may be wrong. */
-  sweepCautionMs: 21_600_000,
-  /** How long a deletion is told about, and a silent peer waited for, unless an operator says. */
-  tombstoneTtlMs: 604_800_000,
-  /** How far ahead of the own clock a stamp may be that it follows, unless an operator says. */
-  clockToleranceMs: 604_800_000,
-  /** How long records that came in part, of a node that is gone, wait at least. */
-  settleAfterMs: 60_000,
-  /** How often expired orders and authorizations are removed. */
-  sweepIntervalMs: 600_000,
 } as const;
 
-assert(LIMITS.rereads * 4 < LIMITS.loadsPerInput, 'reading anew ends before patience does');
-assert(LIMITS.selectionPage <= LIMITS.cacheRecords / 4, 'a page must fit the cache');
 assert(LIMITS.ordersPage < LIMITS.selectionPage, 'an order list page is one selection');
 assert(LIMITS.orderIdentifiers * 8 < LIMITS.cacheRecords, 'an order and its parts fit the cache');
 assert(LIMITS.ordersPageAuthorizations * 4 < LIMITS.cacheRecords, 'a list and its parts fit too');
 assert(LIMITS.relayedSpentMs + 2 * LIMITS.waitCheckMs < LIMITS.relayedMs, 'hops fit each other');
 assert(LIMITS.relayedMs + 2 * LIMITS.waitCheckMs < LIMITS.relayMs, 'an answer comes in time');
 assert(LIMITS.waitCheckMs < LIMITS.longPollMs, 'waiting ends about when it should');
-assert(LIMITS.sweepIntervalMs * 4 < LIMITS.sweepCautionMs, 'a wrong clock is seen to be wrong');
 assert(LIMITS.nonceLifetimeMs >= 3_600_000, 'clients send nonces after many minutes');

@@ -1,23 +1,21 @@
-// What a database indexes of a record besides its key and dot: five plain columns, the same for
-// every kind, so that operators can query them and the core can select by them.
-// Invariant: a pure function of the record's fields. Never here: SQL.
+// The queries that a database answers. Besides its key and dot, each record has four indexed
+// columns, which its kind derives from the fields.
+// Never here: SQL.
 
-import type { Json } from '../lib/json.ts';
-import type { Record } from './record.ts';
+import type { Origin } from './record.ts';
 
-/** Absent columns are NULL in a database. Times are Unix milliseconds. */
+/** An absent column is NULL in the database. */
 export interface Columns {
-  /** The account the record belongs to. */
-  readonly owner?: string;
-  /** What a person would look it up by: names, a thumbprint. */
-  readonly name?: string;
-  /** Its status rung. */
-  readonly state?: string;
-  /** After this moment the record no longer matters to the protocol. */
-  readonly expiresMs?: number;
+  /** Who the record belongs to. */
+  readonly owner?: string | undefined;
+  /** What a person would look it up by. */
+  readonly name?: string | undefined;
+  readonly state?: string | undefined;
+  /** When it stops mattering, Unix ms. */
+  readonly expiresMs?: number | undefined;
 }
 
-/** Selects keys of one kind; every given condition must hold. Ordered by id. */
+/** Selects the records of one kind that meet every given condition, ordered by ID. */
 export interface Selection {
   readonly kind: string;
   readonly owner?: string;
@@ -25,73 +23,26 @@ export interface Selection {
   readonly state?: string;
   readonly expiresBeforeMs?: number;
   readonly expiresAfterMs?: number;
-  /** Only ids greater than this one: where the last page ended. */
+  /** The last ID of the previous page. */
   readonly afterId?: string;
   readonly limit: number;
 }
 
-/** The columns of a record. */
-export function columnsOf(record: Record): Columns {
-  const { fields } = record;
-  const made = valueOf(fields['made']);
-  const columns: { -readonly [K in keyof Columns]: Columns[K] } = {};
-  if (typeof made['account'] === 'string') columns.owner = made['account'];
-  const name = nameOf(record.kind, made, fields);
-  if (name !== undefined) columns.name = name;
-  const state = stateOf(record);
-  if (state !== undefined) columns.state = state;
-  const expires = made['expiresMs'] ?? made['notAfterMs'];
-  if (typeof expires === 'number') columns.expiresMs = expires;
-  return columns;
+/** Selects the records of one origin after a sequence number, ordered by that number. */
+export interface RangeQuery {
+  readonly origin: Origin;
+  readonly afterSeq: number;
+  readonly limit: number;
 }
 
-/** True when the record meets every condition but paging; what SQL's WHERE says, for memory. */
-export function meets(record: Record, selection: Selection): boolean {
-  const columns = columnsOf(record);
+/** The WHERE clause of a selection, for stores in memory. The caller checks the kind and pages. */
+export function meets(columns: Columns, selection: Selection): boolean {
   const { expiresBeforeMs, expiresAfterMs } = selection;
   return (
-    record.kind === selection.kind &&
     (selection.owner === undefined || columns.owner === selection.owner) &&
     (selection.name === undefined || columns.name === selection.name) &&
     (selection.state === undefined || columns.state === selection.state) &&
     (expiresBeforeMs === undefined || (columns.expiresMs ?? Infinity) < expiresBeforeMs) &&
     (expiresAfterMs === undefined || (columns.expiresMs ?? -Infinity) > expiresAfterMs)
   );
-}
-
-/** The status rung; an authorization with a challenge under way counts as `processing`. */
-export function stateOf({ kind, fields }: Omit<Record, 'dot'>): string | undefined {
-  const { status } = fields;
-  if (typeof status !== 'string') return undefined;
-  const isBusy = kind === 'authorization' && Object.values(fields).includes('processing');
-  return isBusy && status === 'pending' ? 'processing' : status;
-}
-
-function nameOf(
-  kind: string,
-  made: { readonly [member: string]: Json },
-  fields: Record['fields'],
-): string | undefined {
-  if (kind === 'account') {
-    const { thumbprint } = valueOf(fields['key']);
-    return typeof thumbprint === 'string' ? thumbprint : undefined;
-  }
-  if (kind === 'operator') return typeof made['name'] === 'string' ? made['name'] : undefined;
-  const identifiers = made['identifiers'] ?? (made['identifier'] && [made['identifier']]);
-  if (!Array.isArray(identifiers)) return undefined;
-  const names = identifiers.map((entry: Json) => {
-    const { value } = objectOf(entry);
-    return typeof value === 'string' ? value : '';
-  });
-  return (made['wildcard'] === true ? '*.' : '') + names.join(',');
-}
-
-/** The value inside a `first` or `last` register that holds an object; empty when there is none. */
-function valueOf(register: Json | undefined): { readonly [member: string]: Json } {
-  return objectOf(objectOf(register)['value']);
-}
-
-function objectOf(json: Json | undefined): { readonly [member: string]: Json } {
-  const isObject = typeof json === 'object' && json !== null && !Array.isArray(json);
-  return isObject ? (json as { readonly [member: string]: Json }) : {};
 }

@@ -13,7 +13,6 @@ import { manifestAfter } from './manifest.ts';
 import { mergeRecord } from './merge.ts';
 import { keyText, type Origin, type Record, type RecordKey } from './record.ts';
 import { type ReplicaState, type ReplicaUpdate, vectorOf } from './replica.ts';
-import { expiresMsOf, isDeletable, isTombstone } from './schema.ts';
 import {
   covers,
   coversAll,
@@ -52,10 +51,10 @@ export class DeltaMerge {
     if (this.#hasExpired(theirs)) return;
     const key = keyText(theirs);
     const ours = this.#after.get(key) ?? this.#before.get(key) ?? this.#lostTombstone(key);
-    if (ours === undefined && isDeletable(theirs.kind) && this.#wasDeleted(theirs, heldAt)) return;
+    if (ours === undefined && this.#state.schema.isDeletable(theirs.kind) && this.#wasDeleted(theirs, heldAt)) return;
     const { origin } = this.#state;
     const next = { origin, seq: this.#seq + 1 };
-    const { outcome, record } = mergeRecord(ours, theirs, next);
+    const { outcome, record } = mergeRecord(this.#state.schema, ours, theirs, next);
     if (outcome === 'keep') return;
     // Under a number that cannot be, it would use up those of its origin.
     const isOwn =
@@ -73,7 +72,7 @@ export class DeltaMerge {
     const theirs = new Set(listing.records.map(keyText));
     return ours
       .filter((record) => {
-        const isThere = theirs.has(keyText(record)) || isTombstone(record);
+        const isThere = theirs.has(keyText(record)) || this.#state.schema.isTombstone(record);
         return !isThere && wasSeen(listing.vector, record);
       })
       .map(({ kind, id }) => ({ kind, id }));
@@ -100,7 +99,7 @@ export class DeltaMerge {
       ...this.#state,
       seq: this.#seq,
       ahead: this.#ahead,
-      manifest: manifestAfter(this.#state.manifest, put),
+      manifest: manifestAfter(this.#state, put),
       generation: this.#state.generation + (this.#isLate ? 1 : 0),
       ...digestAfter(this.#state, hash, steps),
     };
@@ -109,16 +108,16 @@ export class DeltaMerge {
 
   #lostTombstone(key: string): Record | undefined {
     const entry = this.#state.manifest.get(key);
-    return entry && isTombstone(entry) ? entry : undefined;
+    return entry && this.#state.schema.isTombstone(entry) ? entry : undefined;
   }
 
   /** Whether a deletable record that has no row here was deleted, rather than being new or lost. */
   #wasDeleted(theirs: Record, heldAt: VersionVector | undefined): boolean {
-    const { manifest, floor } = this.#state;
+    const { manifest, gcWatermark } = this.#state;
     if (manifest.has(keyText(theirs)) || !wasSeen(this.#vector, theirs)) return false;
     // We may have taken our vector from a damaged peer, and never have had the record.
-    if (isTombstone(theirs)) return covers(floor, theirs.dot);
-    return heldAt === undefined || !coversAll(heldAt, floor);
+    if (this.#state.schema.isTombstone(theirs)) return covers(gcWatermark, theirs.dot);
+    return heldAt === undefined || !coversAll(heldAt, gcWatermark);
   }
 
   /**
@@ -126,10 +125,10 @@ export class DeltaMerge {
    * new and alive by the right ones.
    */
   #hasExpired(theirs: Record): boolean {
-    if (!isPastHorizon(this.#state.digest, theirs)) return false;
+    if (!isPastHorizon(this.#state.schema, this.#state.digest, theirs)) return false;
     if (covers(this.#vector, theirs.dot)) return true;
     // What never expires is past no horizon.
-    return expiresMsOf(theirs)! < this.#expiredMs;
+    return this.#state.schema.expiresMsOf(theirs)! < this.#expiredMs;
   }
 
   /**
@@ -156,10 +155,10 @@ export function removal(
   if (keys.length === 0) return { state, put: [], remove: [] };
   const live = keys.filter((key, at) => {
     const held = rows[at] ?? state.manifest.get(keyText(key));
-    return held !== undefined && !isTombstone(held);
+    return held !== undefined && !state.schema.isTombstone(held);
   });
-  const manifest = manifestAfter(state.manifest, [], live);
-  const remove = rows.flatMap((row) => (row && !isTombstone(row) ? [row] : []));
+  const manifest = manifestAfter(state, [], live);
+  const remove = rows.flatMap((row) => (row && !state.schema.isTombstone(row) ? [row] : []));
   const steps = remove.map((before) => ({ before, after: undefined }));
   return { state: { ...state, manifest, ...digestAfter(state, hash, steps) }, put: [], remove };
 }

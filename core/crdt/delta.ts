@@ -7,7 +7,8 @@ import type { Json } from '../lib/json.ts';
 import { isWellFormed } from './canonical.ts';
 import { isSumText } from './digest.ts';
 import type { Dot, Origin, Record, RecordKey } from './record.ts';
-import { refuseRecord } from './schema.ts';
+import { isKindName, type Schema } from './schema.ts';
+import { id as isId } from './shape.ts';
 import {
   isOrigin,
   isSeq,
@@ -186,7 +187,7 @@ const DELTA_MEMBERS = [
 ];
 
 /** The page that a peer sent, or undefined when anything in it is wrong. */
-export function decodeDelta(json: unknown, hearing: VectorDecoder = IN_FULL): Delta | undefined {
+export function decodeDelta(schema: Schema, json: unknown, hearing: VectorDecoder = IN_FULL): Delta | undefined {
   return attempt(() => {
     const page = membersOf(json, DELTA_MEMBERS);
     return {
@@ -194,11 +195,11 @@ export function decodeDelta(json: unknown, hearing: VectorDecoder = IN_FULL): De
       chain: readShort(page['chain']),
       since: readCursor(page['since'], hearing),
       known: nullOr(page['known'], readDot),
-      records: readRecords(page['records']),
+      records: readRecords(schema, page['records']),
       gcWatermark: must(hearing.hear(page['floor'])),
       next: readCursor(page['next'], hearing),
       complete: nullOr(page['complete'], (complete) => readComplete(complete, hearing)),
-      scan: nullOr(page['listing'], (listing) => readListing(listing, hearing)),
+      scan: nullOr(page['listing'], (listing) => readListing(schema, listing, hearing)),
       clockMs: readCount(page['clockMs']),
       isEstablished: readBoolean(page['isEstablished']),
     };
@@ -270,8 +271,8 @@ function readNames(json: unknown): readonly string[] {
 function readPosition(json: unknown): Position {
   return nullOr(json, (value) => {
     const { kind, id } = membersOf(value, ['id', 'kind']);
-    if (refuseRecord(kind, id, {}) !== undefined) throw new Malformed();
-    return { kind: kind as string, id: id as string };
+    if (!isKindName(kind) || !isId(id)) throw new Malformed();
+    return { kind, id };
   });
 }
 
@@ -285,15 +286,15 @@ function readDot(json: unknown): Dot {
   return { origin: readOrigin(json[0]), seq: json[1] };
 }
 
-function readRecords(json: unknown): readonly Record[] {
+function readRecords(schema: Schema, json: unknown): readonly Record[] {
   if (!Array.isArray(json) || json.length > MAX_DELTA_RECORDS) throw new Malformed();
-  return json.map(readRecord);
+  return json.map((record) => readRecord(schema, record));
 }
 
-function readRecord(json: unknown): Record {
+function readRecord(schema: Schema, json: unknown): Record {
   if (!Array.isArray(json) || json.length !== 5) throw new Malformed();
   const [kind, id, origin, seq, fields] = json as readonly unknown[];
-  if (refuseRecord(kind, id, fields) !== undefined) throw new Malformed();
+  if (schema.malformed(kind, id, fields) !== undefined) throw new Malformed();
   return {
     kind: kind as string,
     id: id as string,
@@ -323,13 +324,13 @@ function readSum(json: unknown): string {
   return json;
 }
 
-function readListing(json: unknown, { hear }: VectorDecoder): KeyScan {
+function readListing(schema: Schema, json: unknown, { hear }: VectorDecoder): KeyScan {
   const listing = membersOf(json, ['after', 'records', 'through', 'vector']);
   return {
     after: readPosition(listing['after']),
     through: readPosition(listing['through']),
     vector: must(hear(listing['vector'])),
-    records: readRecords(listing['records']),
+    records: readRecords(schema, listing['records']),
   };
 }
 

@@ -5,6 +5,7 @@
 
 import { advance, type Digest, type KeyedHash, type Step } from './digest.ts';
 import type { Dot, Record } from './record.ts';
+import type { Schema } from './schema.ts';
 import { covers, type VersionVector } from './version-vector.ts';
 
 /** The walk: events beyond `from` and up to `to` are not in `sums` yet. */
@@ -25,12 +26,12 @@ export interface DigestState {
 
 /** The digests after some changes. */
 export function digestAfter(
-  { digest, hasDigest: isCounted, scrub: recount }: DigestState,
+  { schema, digest, hasDigest: isCounted, scrub: recount }: DigestState & { readonly schema: Schema },
   hash: KeyedHash,
   steps: readonly Step[],
 ): DigestState {
   if (steps.length === 0) return { digest, hasDigest: isCounted, scrub: recount };
-  const after = isCounted ? advance(digest, hash, steps) : digest;
+  const after = isCounted ? advance(schema, digest, hash, steps) : digest;
   if (recount === null) return { digest: after, hasDigest: isCounted, scrub: recount };
   const known = (record: Record | undefined): Record | undefined => {
     return record && !isOpen(recount, record.dot) ? record : undefined;
@@ -39,7 +40,7 @@ export function digestAfter(
     before: known(before),
     after: known(after),
   }));
-  const { sums } = advance({ ...digest, sums: recount.sums }, hash, counted);
+  const { sums } = advance(schema, { ...digest, sums: recount.sums }, hash, counted);
   return { digest: after, hasDigest: isCounted, scrub: { ...recount, sums } };
 }
 

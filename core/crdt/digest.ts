@@ -9,7 +9,7 @@
 import { DAY_MS } from '../lib/time.ts';
 import { fieldsText } from './canonical.ts';
 import type { Record, RecordKey } from './record.ts';
-import { expiresMsOf, isTombstone } from './schema.ts';
+import type { Schema } from './schema.ts';
 
 /** Four 32-bit words: (low, high) of two 64-bit sums. */
 export type Sum = readonly [number, number, number, number];
@@ -63,15 +63,15 @@ export function keyedHash(key: DigestKey, sha256: Sha256): KeyedHash {
 }
 
 /** The digest after some changes. */
-export function advance(digest: Digest, hash: KeyedHash, steps: readonly Step[]): Digest {
+export function advance(schema: Schema, digest: Digest, hash: KeyedHash, steps: readonly Step[]): Digest {
   const sums = new Map(digest.sums);
   const isKept = steps.length <= MAX_KEPT;
   for (const { before, after } of steps) {
-    if (before !== undefined && isCounted(digest, before)) {
-      update(sums, dayOf(before), subtract, contribution(before, hash, isKept));
+    if (before !== undefined && isCounted(schema, digest, before)) {
+      update(sums, dayOf(schema, before), subtract, contribution(before, hash, isKept));
     }
-    if (after === undefined || !isCounted(digest, after)) continue;
-    update(sums, dayOf(after), add, contribution(after, hash, isKept));
+    if (after === undefined || !isCounted(schema, digest, after)) continue;
+    update(sums, dayOf(schema, after), add, contribution(after, hash, isKept));
   }
   return { ...digest, sums };
 }
@@ -86,8 +86,8 @@ export function forgetDays(digest: Digest, day: number): Digest {
 }
 
 /** True for a record that has expired here for good: it is not stored again. */
-export function isPastHorizon(digest: Digest, record: Record): boolean {
-  const day = dayOf(record);
+export function isPastHorizon(schema: Schema, digest: Digest, record: Record): boolean {
+  const day = dayOf(schema, record);
   return day !== NEVER && day < digest.horizonDay;
 }
 
@@ -127,13 +127,13 @@ export function isSumText(text: string): boolean {
 }
 
 /** The day on which an expiring record expires, by its own `expiresMs`. */
-function dayOf(record: Record): number {
-  const expiresMs = expiresMsOf(record);
+function dayOf(schema: Schema, record: Record): number {
+  const expiresMs = schema.expiresMsOf(record);
   return expiresMs === undefined ? NEVER : Math.max(0, Math.floor(expiresMs / DAY_MS));
 }
 
-function isCounted(digest: Digest, record: Record): boolean {
-  return !isTombstone(record) && !isPastHorizon(digest, record);
+function isCounted(schema: Schema, digest: Digest, record: Record): boolean {
+  return !schema.isTombstone(record) && !isPastHorizon(schema, digest, record);
 }
 
 /** What a record counts. It is kept beside its fields: what is counted once is taken away once. */

@@ -9,6 +9,7 @@ import { assert } from '../lib/assert.ts';
 import type { Json } from '../lib/json.ts';
 import { compareJson, compareText, isJson, sameJson } from './canonical.ts';
 import { isTimestamp, type Timestamp } from './hlc.ts';
+import { count as isCount } from './shape.ts';
 
 /** Join, order and check of one family of values. `join` and `leq` expect valid values. */
 export interface Lattice {
@@ -45,7 +46,7 @@ export const MAX_SET_MEMBERS = 256;
 
 /** The closed set of lattices. */
 export const LATTICES: {
-  readonly ladder: (rungs: readonly string[]) => Lattice;
+  readonly status: (values: readonly string[]) => Lattice;
   readonly max: Lattice;
   readonly first: Lattice;
   readonly last: Lattice;
@@ -53,11 +54,11 @@ export const LATTICES: {
   readonly lease: Lattice;
   readonly opaque: Lattice;
 } = {
-  /** The higher rung. For every status. */
-  ladder: (rungs) =>
+  /** An ordered enum: the later of these values. */
+  status: (values) =>
     chain(
-      (json): json is Json => typeof json === 'string' && rungs.includes(json),
-      (a, b) => rungs.indexOf(a as string) - rungs.indexOf(b as string),
+      (json): json is Json => typeof json === 'string' && values.includes(json),
+      (a, b) => values.indexOf(a as string) - values.indexOf(b as string),
     ),
   /** The greatest integer. */
   max: chain(isCount, (a, b) => (a as number) - (b as number)),
@@ -189,10 +190,6 @@ function shaped<T>(a: Json, b: Json, same: (lattice: Lattice) => T, ifA: T, ifB:
 }
 
 const PLAIN: Lattice = chain((json): json is Json => isJson(json, FIELD_BOUNDS), compareJson);
-
-function isCount(json: unknown): json is number {
-  return Number.isSafeInteger(json) && (json as number) >= 0;
-}
 
 function isSet(json: unknown): json is readonly string[] {
   if (!Array.isArray(json) || json.length > MAX_SET_MEMBERS || !isJson(json, FIELD_BOUNDS)) {

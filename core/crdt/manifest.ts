@@ -6,7 +6,7 @@
 import { compareText } from './canonical.ts';
 import type { KeyScan, Position } from './delta.ts';
 import { keyText, type Record, type RecordKey } from './record.ts';
-import { isDeletable, isTombstone, MAX_ID_LENGTH, refuseRecord } from './schema.ts';
+import { MAX_ID_LENGTH, type Schema } from './schema.ts';
 import { dotFromText, dotText, EMPTY_VECTOR } from './version-vector.ts';
 
 export interface Entry extends Record {
@@ -21,11 +21,11 @@ export const EMPTY_MANIFEST: Manifest = new Map();
 
 /** The manifest after records were stored and removed. Other kinds leave it unchanged. */
 export function manifestAfter(
-  manifest: Manifest,
+  { schema, manifest }: { readonly schema: Schema; readonly manifest: Manifest },
   put: readonly Record[],
   remove: readonly RecordKey[] = [],
 ): Manifest {
-  const stored = put.filter(({ kind }) => isDeletable(kind));
+  const stored = put.filter(({ kind }) => schema.isDeletable(kind));
   if (stored.length + remove.length === 0) return manifest;
   const after = new Map(manifest);
   for (const record of stored) after.set(keyText(record), entryOf(record));
@@ -65,7 +65,7 @@ export function scrubbed(manifest: Manifest, listing: KeyScan): KeyScan {
   const earlier = records.filter((row) => order(row, lost) < 0);
   if (order(after, before) < 0) return { ...listing, through: before, records: earlier };
   const through = { kind: lost.kind, id: lost.id };
-  if (isTombstone(lost)) return { ...listing, through, records: [...earlier, lost] };
+  if ('deleted' in lost.fields) return { ...listing, through, records: [...earlier, lost] };
   return { after, through, vector: EMPTY_VECTOR, records: earlier };
 }
 
@@ -89,13 +89,13 @@ export function entryText({ dot, fields }: Entry): string {
 }
 
 /** Parses a stored entry; undefined if it is malformed. */
-export function entryFromText(key: string, text: string): Entry | undefined {
+export function entryFromText(schema: Schema, key: string, text: string): Entry | undefined {
   const slash = key.indexOf('/');
   const [kind, id] = [key.slice(0, slash), key.slice(slash + 1)];
   try {
     const [name, fields] = JSON.parse(text);
     const dot = dotFromText(name);
-    const isValid = isDeletable(kind) && refuseRecord(kind, id, fields) === undefined;
+    const isValid = schema.isDeletable(kind) && schema.malformed(kind, id, fields) === undefined;
     return isValid ? dot && { kind, id, fields, dot } : undefined;
   } catch {
     return undefined;

@@ -8,13 +8,19 @@ import { type Sum, sumFromText, sumText } from './digest.ts';
 import { EMPTY_MANIFEST, type Entry, entryFromText, entryText, type Manifest } from './manifest.ts';
 import type { Origin } from './record.ts';
 import { emptyReplica, type ReplicaState } from './replica.ts';
+import type { Schema } from './schema.ts';
 import { differences, EMPTY_VECTOR, isOrigin, isSeq } from './version-vector.ts';
 
 /** Facts by name; null removes one. */
 export type Metadata = ReadonlyMap<string, string | null>;
 
 const NO_METADATA: Metadata = new Map();
-const VECTORS = ['seen', 'floor', 'ahead'] as const;
+/** The vectors of a replica, by their stored names. */
+const VECTORS = [
+  ['seen', 'seen'],
+  ['floor', 'gcWatermark'],
+  ['ahead', 'ahead'],
+] as const;
 /** Not under `replica/`, where older versions reject names that they do not know. */
 const MANIFEST = 'manifest/';
 
@@ -38,10 +44,10 @@ export function changedMetadata(before: ReplicaState | undefined, after: Replica
   noteNumber('horizon', before?.digest.horizonDay, after.digest.horizonDay);
   noteFlag('uncounted', before?.hasDigest === false, !after.hasDigest);
   noteFlag('established', before?.isEstablished === true, after.isEstablished);
-  for (const name of VECTORS) {
-    const old = before?.[name];
-    if (old === after[name]) continue;
-    const changes = differences(after[name], old ?? EMPTY_VECTOR, Number.POSITIVE_INFINITY)!;
+  for (const [name, member] of VECTORS) {
+    const old = before?.[member];
+    if (old === after[member]) continue;
+    const changes = differences(after[member], old ?? EMPTY_VECTOR, Number.POSITIVE_INFINITY)!;
     for (const [origin, seq] of changes) {
       facts.set(`replica/${name}/${origin}`, seq === 0 ? null : seq.toString());
     }
@@ -75,20 +81,21 @@ function noteManifest(facts: Map<string, string | null>, before: Manifest, after
  * no sense (then `broken` tells which one).
  */
 export function replicaFrom(
+  schema: Schema,
   facts: ReadonlyMap<string, string>,
   boot: string,
 ): ReplicaState | undefined | { readonly broken: string } {
   const origin = facts.get('replica/origin');
   if (origin === undefined) return undefined;
   if (!isOrigin(origin)) return { broken: 'replica/origin' };
-  const vectors = { seen: new Map(), floor: new Map(), ahead: new Map() } as const;
+  const vectors = { seen: new Map(), gcWatermark: new Map(), ahead: new Map() } as const;
   const numbers = { seq: 0, horizon: 0, 'peer-day': 0 };
   const sums = new Map<number, Sum>();
   const manifest = new Map<string, Entry>();
   for (const [name, text] of [...facts].sort(([a], [b]) => compareText(a, b))) {
     if (name.startsWith(MANIFEST)) {
       const key = name.slice(MANIFEST.length);
-      const entry = entryFromText(key, text);
+      const entry = entryFromText(schema, key, text);
       if (entry === undefined) return { broken: name };
       manifest.set(key, entry);
     }
@@ -104,13 +111,13 @@ export function replicaFrom(
   const isCounted = !facts.has('replica/uncounted');
   const isEstablished = facts.has('replica/established');
   const flags = { hasDigest: isCounted, isEstablished };
-  return { ...emptyReplica(origin, boot), ...vectors, ...flags, seq, manifest, digest, peerDay };
+  return { ...emptyReplica(schema, origin, boot), ...vectors, ...flags, seq, manifest, digest, peerDay };
 }
 
 function take(
   name: string,
   text: string,
-  vectors: { readonly [name in (typeof VECTORS)[number]]: Map<Origin, number> },
+  vectors: { readonly [name in (typeof VECTORS)[number][1]]: Map<Origin, number> },
   numbers: { seq: number; horizon: number; 'peer-day': number },
   sums: Map<number, Sum>,
 ): boolean {
@@ -126,9 +133,8 @@ function take(
     if (sum !== undefined) sums.set(Number(member), sum);
     return sum !== undefined && Number.isSafeInteger(Number(member));
   }
-  const vector: Map<Origin, number> | undefined = VECTORS.includes(family as 'seen')
-    ? vectors[family as 'seen']
-    : undefined;
+  const [, field] = VECTORS.find(([stored]) => stored === family) ?? [];
+  const vector = field && vectors[field];
   vector?.set(member, number);
   return vector !== undefined && isOrigin(member) && isSeq(number);
 }

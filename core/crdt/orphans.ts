@@ -42,7 +42,7 @@ export function adoptOrphans(
   const generation = state.generation + 1;
   // A record under another dot would slip past a walk that counts.
   const counted = digestAfter(state, hash, steps);
-  const manifest = manifestAfter(state.manifest, put);
+  const manifest = manifestAfter(state, put);
   const settled = { ...state, ...counted, seq, ahead: remaining, manifest, generation };
   return { state: settled, put, remove: [] };
 }

@@ -23,7 +23,6 @@ import {
   waitTurn,
   withScan,
 } from './replica.ts';
-import { isDeletable } from './schema.ts';
 import {
   beyond,
   coversAll,
@@ -89,13 +88,13 @@ export function receive(
   }
   const isAboutDeletions =
     !coversAll(vectorOf(before), page.gcWatermark) ||
-    page.records.some(({ kind }) => isDeletable(kind));
+    page.records.some(({ kind }) => before.schema.isDeletable(kind));
   const state = waitTurn(before, peer, isAboutDeletions);
   const listing = expectedListing(state, peer, page);
   const range = listing && rangeOf(state, view, listing);
   const incoming = [...page.records, ...(listing?.records ?? [])];
   const mustWait = (reconciler(state) ?? peer) !== peer;
-  const taken = mustWait ? incoming.filter(({ kind }) => !isDeletable(kind)) : incoming;
+  const taken = mustWait ? incoming.filter(({ kind }) => !before.schema.isDeletable(kind)) : incoming;
   const merging = new DeltaMerge(state, view, taken, expiredMs);
   const goneBefore = state.pulls.get(peer)?.scan?.gone ?? [];
   const provesDeletions = listing && range && merging.isBehind(page.gcWatermark);
@@ -172,17 +171,17 @@ function promote(
   const vector = plausible(claimed, state.seen);
   const seen = joinVectors(state.seen, vector, state.origin);
   // A peer that lies may name a floor that its vector does not reach.
-  const floor = joinVectors(state.floor, meetVectors(listedFloor, vector));
+  const gcWatermark = joinVectors(state.gcWatermark, meetVectors(listedFloor, vector));
   const ahead = state.ahead.size === 0 ? state.ahead : beyond(state.ahead, seen);
   const peerDay = digest.day > lastDay ? state.peerDay : Math.max(state.peerDay, digest.day);
   const isEstablished = state.isEstablished || isFromEstablished;
   const isSame =
     seen === state.seen &&
-    floor === state.floor &&
+    gcWatermark === state.gcWatermark &&
     ahead === state.ahead &&
     peerDay === state.peerDay &&
     isEstablished === state.isEstablished;
-  return isSame ? state : { ...state, seen, floor, ahead, peerDay, isEstablished };
+  return isSame ? state : { ...state, seen, gcWatermark, ahead, peerDay, isEstablished };
 }
 
 /**

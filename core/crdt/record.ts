@@ -18,9 +18,15 @@ export interface RecordKey {
   readonly id: string;
 }
 
+export type Fields = { readonly [field: string]: Json };
+
+/** The content of a record, before or without its dot. */
+export interface Draft extends RecordKey {
+  readonly fields: Fields;
+}
+
 /** One version of a replicated record. Unknown kinds and fields are kept and passed on untouched. */
-export interface Record extends RecordKey {
-  readonly fields: { readonly [field: string]: Json };
+export interface Record extends Draft {
   readonly dot: Dot;
 }
 
@@ -38,6 +44,11 @@ export const NO_EVENT: Dot = { origin: '-', seq: 0 };
 /** The key as one string, for maps. Kinds contain no slash. */
 export function keyText(key: RecordKey): string {
   return `${key.kind}/${key.id}`;
+}
+
+/** The key alone, so that an effect does not carry the whole record. */
+export function keyOf({ kind, id }: RecordKey): RecordKey {
+  return { kind, id };
 }
 
 /** The node ID of an origin, without its incarnation. */

@@ -20,9 +20,9 @@ import { type DigestState, digestAfter } from './digest-state.ts';
 import { type Timestamp, timestampMs } from './hlc.ts';
 import { first } from './lattice.ts';
 import { EMPTY_MANIFEST, type Manifest, manifestAfter } from './manifest.ts';
-import { type Fields, joinFields, leqFields } from './merge.ts';
-import type { Dot, Origin, Record, RecordKey } from './record.ts';
-import { isDeletable, isTombstone } from './schema.ts';
+import { joinFields, leqFields } from './merge.ts';
+import type { Schema } from './schema.ts';
+import type { Dot, Fields, Origin, Record, RecordKey } from './record.ts';
 import {
   covers,
   dotFromText,
@@ -63,6 +63,7 @@ export interface Pull {
 }
 
 export interface ReplicaState extends DigestState {
+  readonly schema: Schema;
   /** The own origin: this node in this incarnation. */
   readonly origin: Origin;
   /** The number of the last own event. */
@@ -70,7 +71,7 @@ export interface ReplicaState extends DigestState {
   /** What was seen of other origins. The own origin is never in it. */
   readonly seen: VersionVector;
   /** Up to where tombstones have been purged here, or by whom the state was taken from. */
-  readonly floor: VersionVector;
+  readonly gcWatermark: VersionVector;
   /** Greatest dots of records held beyond `seen`, from pages that were not the last. */
   readonly ahead: VersionVector;
   /** The deletable records that the database should hold. */
@@ -105,12 +106,13 @@ export interface ReplicaUpdate {
 }
 
 /** A node that has seen nothing. */
-export function emptyReplica(origin: Origin, boot: string): ReplicaState {
+export function emptyReplica(schema: Schema, origin: Origin, boot: string): ReplicaState {
   return {
+    schema,
     origin,
     seq: 0,
     seen: EMPTY_VECTOR,
-    floor: EMPTY_VECTOR,
+    gcWatermark: EMPTY_VECTOR,
     ahead: EMPTY_VECTOR,
     manifest: EMPTY_MANIFEST,
     digest: EMPTY_DIGEST,
@@ -162,18 +164,18 @@ export function write(
   const put: Record[] = [];
   const steps: Step[] = [];
   for (const { kind, id, before, fields } of changes) {
-    const wanted = before === undefined ? fields : joinFields(kind, before.fields, fields);
+    const wanted = before === undefined ? fields : joinFields(state.schema, kind, before.fields, fields);
     // A join is never below what it was made of: here not above means equal.
-    if (before !== undefined && leqFields(kind, wanted, before.fields)) continue;
+    if (before !== undefined && leqFields(state.schema, kind, wanted, before.fields)) continue;
     const dot = { origin: state.origin, seq: ++seq };
-    const isBirth = before === undefined && isDeletable(kind);
+    const isBirth = before === undefined && state.schema.isDeletable(kind);
     const born = isBirth ? { ...wanted, born: dotText(dot) } : wanted;
     const after: Record = { kind, id, fields: inOrder(born), dot };
     put.push(after);
     steps.push({ before, after });
   }
   if (put.length === 0) return { state, put, remove: [] };
-  const manifest = manifestAfter(state.manifest, put);
+  const manifest = manifestAfter(state, put);
   if (hash === undefined) {
     const isKnown = state.isEstablished && !state.hasDigest;
     const alone = isKnown ? state : { ...state, isEstablished: true, hasDigest: false };
@@ -228,14 +230,14 @@ export function purge(
 ): ReplicaUpdate {
   const vector = vectorOf(state);
   const remove = records.filter((record) => {
-    const isDue = isTombstone(record) && deletedMs(record) + ttlMs <= nowMs;
+    const isDue = state.schema.isTombstone(record) && deletedMs(record) + ttlMs <= nowMs;
     // Whoever lacks a record must have seen its birth to know that it was deleted.
     const born = dotFromText(record.fields['born']) ?? record.dot;
     return isDue && covers(vector, record.dot) && covers(vector, born);
   });
-  const floor = remove.reduce((below, { dot }) => withDot(below, dot), state.floor);
-  const manifest = manifestAfter(state.manifest, [], remove);
-  return { state: { ...state, floor, manifest }, put: [], remove };
+  const gcWatermark = remove.reduce((below, { dot }) => withDot(below, dot), state.gcWatermark);
+  const manifest = manifestAfter(state, [], remove);
+  return { state: { ...state, gcWatermark, manifest }, put: [], remove };
 }
 
 /** Gives up fetching from a peer: the next fetch starts from the vector. */

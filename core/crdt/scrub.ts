@@ -47,13 +47,13 @@ export function scrub(
     return pages[at]!.rows.filter((row) => row.dot.seq <= last && see(row));
   });
   const steps = rows.map((after) => ({ before: undefined, after }));
-  const { sums } = advance({ ...state.digest, sums: recount.sums }, hash, steps);
+  const { sums } = advance(state.schema, { ...state.digest, sums: recount.sums }, hash, steps);
   const reached = open.map(([origin, last], at): [string, number] => {
     return [origin, Math.min(last, pages[at]!.through)];
   });
   const from = joinVectors(recount.from, new Map(reached));
   // A database that an older version wrote has no manifest yet.
-  const manifest = manifestAfter(state.manifest, rows);
+  const manifest = manifestAfter(state, rows);
   return {
     state: { ...state, manifest, scrub: { ...recount, from, sums } },
     put: [],

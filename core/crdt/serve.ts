@@ -19,7 +19,7 @@ import { digestFrom } from './digest.ts';
 import { scrubbed } from './manifest.ts';
 import { type Dot, keyText, type Origin, type Record } from './record.ts';
 import { compareDay, type ReplicaState, storedVector, vectorOf } from './replica.ts';
-import { isTombstone, isUrgent } from './schema.ts';
+import type { Schema } from './schema.ts';
 import { beyond, coversAll, EMPTY_VECTOR, joinVectors } from './version-vector.ts';
 import type { Range, View } from './view.ts';
 
@@ -74,7 +74,7 @@ export function serve(
     areAll &&
     streams.every(({ isWhole }) => isWhole) &&
     streams.every(({ rows, urgentFrom }) => {
-      return rows.every((row) => isSentAhead(row, urgentFrom) || basket.take(row));
+      return rows.every((row) => isSentAhead(state.schema, row, urgentFrom) || basket.take(row));
     });
   const filled = isComplete
     ? { records: basket.records, next: endOf(state, ask) }
@@ -85,7 +85,7 @@ export function serve(
     since,
     known: lastKnown(state, ask.origin),
     records: filled.records,
-    gcWatermark: state.floor,
+    gcWatermark: state.gcWatermark,
     next: filled.next && { ...filled.next, ...alreadySent(filled.next, since) },
     complete: isComplete ? { vector: vectorOf(state), digest: digestOf(state) } : null,
     scan: ask.scan && list(state, view, ask.scan.after, limits),
@@ -156,13 +156,13 @@ function readStreams(
  * would pass a deletion that it never received.
  */
 function withLostTombstones(
-  { manifest }: ReplicaState,
+  { schema, manifest }: ReplicaState,
   { origin, afterSeq, limit }: Required<Range>,
   rows: readonly Record[],
 ): readonly Record[] {
   const lost: Record[] = [];
   for (const [key, entry] of manifest) {
-    if (entry.dot.origin !== origin || entry.dot.seq <= afterSeq || !isTombstone(entry)) continue;
+    if (entry.dot.origin !== origin || entry.dot.seq <= afterSeq || !schema.isTombstone(entry)) continue;
     if (!rows.some((row) => row.id === entry.id && keyText(row) === key)) lost.push(entry);
   }
   if (lost.length === 0) return rows;
@@ -179,12 +179,12 @@ function fill(
   const urgent = new Map<Origin, number>();
   const half = { records: limits.records / 2, bytes: limits.bytes / 2 };
   for (const { origin, urgentFrom, urgentRows } of streams) {
-    urgent.set(origin, takeUrgent(basket, urgentFrom, urgentRows, half));
+    urgent.set(origin, takeUrgent(state.schema, basket, urgentFrom, urgentRows, half));
   }
   const bulk = new Map<Origin, number>();
   for (const { origin, last, from, rows, isWhole } of streams) {
     const ahead = urgent.get(origin)!;
-    const left = firstLeft(basket, rows, ahead);
+    const left = firstLeft(state.schema, basket, rows, ahead);
     const taken = left < 0 ? rows : rows.slice(0, left);
     // Where nothing is left the cursor goes to the end, or events without a record would keep it.
     bulk.set(origin, left < 0 && isWhole ? last : reachedBy(taken, from, left < 0));
@@ -194,10 +194,10 @@ function fill(
 }
 
 /** Where the first row stands that there is no room for; less than zero: all of them are taken. */
-function firstLeft(basket: Batch, rows: readonly Record[], ahead: number): number {
+function firstLeft(schema: Schema, basket: Batch, rows: readonly Record[], ahead: number): number {
   return rows.findIndex((row, at) => {
     const isSame = row.dot.seq === rows[at - 1]?.dot.seq;
-    return !isSentAhead(row, ahead) && !basket.take(row, isSame);
+    return !isSentAhead(schema, row, ahead) && !basket.take(row, isSame);
   });
 }
 
@@ -209,8 +209,7 @@ function reachedBy(rows: readonly Record[], from: number, isCut: boolean): numbe
 }
 
 /** Takes what is urgent while less than half of the basket is full; up to where it got. */
-function takeUrgent(
-  basket: Batch,
+function takeUrgent(schema: Schema, basket: Batch,
   from: number,
   rows: readonly Record[],
   half: DeltaLimits,
@@ -219,7 +218,7 @@ function takeUrgent(
   for (const row of rows) {
     const isSame = row.dot.seq === reached;
     const isFull = basket.isBeyond(half) && !isSame;
-    if (isUrgent(row) && (isFull || !basket.take(row, isSame))) break;
+    if (schema.isUrgent(row) && (isFull || !basket.take(row, isSame))) break;
     reached = row.dot.seq;
   }
   return reached;
@@ -229,7 +228,7 @@ function takeUrgent(
  * Where a complete page ends: wanted by an asker that must reconcile deletions before it can end.
  */
 function endOf(state: ReplicaState, ask: SyncRequest): Cursor | null {
-  if (ask.scan === null && coversAll(ask.vector, state.floor)) return null;
+  if (ask.scan === null && coversAll(ask.vector, state.gcWatermark)) return null;
   const all = storedVector(state);
   return { boot: state.boot, generation: state.generation, bulk: all, urgent: all };
 }
@@ -241,8 +240,8 @@ function alreadySent(next: Cursor, since: Cursor | null): Pick<Cursor, 'bulk' | 
   return { bulk, urgent: beyond(urgent, bulk) };
 }
 
-function isSentAhead(row: Record, urgentFrom: number): boolean {
-  return row.dot.seq <= urgentFrom && isUrgent(row);
+function isSentAhead(schema: Schema, row: Record, urgentFrom: number): boolean {
+  return row.dot.seq <= urgentFrom && schema.isUrgent(row);
 }
 
 function lastKnown(state: ReplicaState, origin: Origin | null): Dot | null {

@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Input } from '../contract/input.ts';
-import { LIMITS } from '../contract/limits.ts';
+import { LIMITS } from '../lib/limits.ts';
 import { Client, path, read, serialIn } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { EMPTY_ASK, EMPTY_PAGE } from '../testing/empty-page.ts';
@@ -57,7 +57,7 @@ test('while a member does not answer nothing is refused for good', () => {
   const { client, rig } = cutOff(['a', 'b', 'c']);
   const { id } = client.begin(NO_ORDER, undefined);
   rig.outbox.length = 0;
-  rig.advance(LIMITS.catchUpMs - 100);
+  rig.advance(LIMITS.barrierMs - 100);
   assert.is(rig.response(id), undefined);
   rig.advance(200);
   const reply = read(rig.response(id)!);
@@ -76,7 +76,7 @@ test('members that are known to be away are not waited for', () => {
   rig.settle = () => {};
   const atOnce = (): number => read(rig.response(client.begin(NO_ORDER, undefined).id)!).status;
   assert.is(atOnce(), 503, 'they may have made it just before');
-  cluster.run(LIMITS.lastWordsMs / 1000);
+  cluster.run(LIMITS.recentlyGoneMs / 1000);
   assert.is(atOnce(), 404);
 });
 
@@ -177,7 +177,7 @@ test('who never comes to an end leaves every refusal open, and the log says once
   const { client, rig } = cutOff(['a', 'b']);
   for (let i = 0; i < 3; i++) {
     const { id } = client.begin(NO_ORDER, undefined);
-    rig.advance(LIMITS.catchUpMs - 50);
+    rig.advance(LIMITS.barrierMs - 50);
     assert.is(rig.response(id), undefined);
     rig.advance(100);
     assert.is(read(rig.response(id)!).status, 503);
@@ -236,7 +236,7 @@ test('an account that only a node knows which has just died is 503, and unknown 
   }
   const stranger = new Client(cluster.rig('b'));
   assert.is(stranger.register({ onlyReturnExisting: true }).body['type'], NOBODY);
-  cluster.run(LIMITS.lastWordsMs / 1000);
+  cluster.run(LIMITS.recentlyGoneMs / 1000);
   assert.is(client.order(['x.example.com']).body['type'], NOBODY);
 });
 
@@ -318,7 +318,7 @@ test('who comes during a wave waits for the next one, which keeps its distance',
   waves.failed('x');
   assert.equal(waves.takeEnded(1_010), { key: first, asked: 'in part', late: [] });
   assert.is(waves.mayBegin(1_010), false);
-  assert.is(waves.nextMonoMs, 1_000 + LIMITS.catchUpPauseMs);
+  assert.is(waves.nextMonoMs, 1_000 + LIMITS.barrierPauseMs);
   assert.is(waves.mayBegin(waves.nextMonoMs), true);
 });
 
@@ -333,7 +333,7 @@ test('each peer that keeps waves waiting is named when it begins to', () => {
     waves.enter();
     waves.begin(begunMonoMs, 'all', ['x', 'y'], ['x', 'y']);
     waves.answered(done, true);
-    late.push(waves.takeEnded(begunMonoMs + LIMITS.catchUpMs)!.late);
+    late.push(waves.takeEnded(begunMonoMs + LIMITS.barrierMs)!.late);
   }
   assert.equal(late, [['x'], ['y'], []]);
 });
@@ -342,8 +342,8 @@ test('a wave ends by itself', () => {
   const waves = new Barrier();
   const key = waves.enter();
   waves.begin(1_000, 'all', ['x'], ['x']);
-  assert.is(waves.nextMonoMs, 1_000 + LIMITS.catchUpMs);
-  assert.equal(waves.takeEnded(1_000 + LIMITS.catchUpMs), { key, asked: 'in part', late: ['x'] });
+  assert.is(waves.nextMonoMs, 1_000 + LIMITS.barrierMs);
+  assert.equal(waves.takeEnded(1_000 + LIMITS.barrierMs), { key, asked: 'in part', late: ['x'] });
   assert.is(waves.nextMonoMs, Number.POSITIVE_INFINITY);
 });
 

@@ -6,16 +6,16 @@
 // send costs one wave a pause, however much it is. An ask that was under way when a wave began does
 // not count, for its answer may be older than what the client has seen.
 
-import { LIMITS } from '../contract/limits.ts';
+import { LIMITS } from '../lib/limits.ts';
 import type { RecordKey } from '../crdt/record.ts';
-import type { Asked, Coverage } from '../runtime/transaction.ts';
+import type { Coverage } from './contract.ts';
 
 interface Wave {
   readonly endMonoMs: number;
   /** Peers still to answer; true: the ask that counts has been sent. */
   readonly left: Map<string, boolean>;
-  /** Of whom it leaves out nobody; `in part` once a peer has not answered, and will not. */
-  asked: Asked;
+  /** Of whom it leaves out nobody; `partial` once a peer has not answered, and will not. */
+  asked: Coverage | 'partial';
 }
 
 /** What came of a wave. */
@@ -23,7 +23,7 @@ export interface Ended {
   /** What its requests wait for. */
   readonly key: RecordKey;
   /** Who has answered, and has nothing more for us. */
-  readonly asked: Asked;
+  readonly asked: Coverage | 'partial';
   /** Peers that kept it waiting to its end, but for those that did so the last time as well. */
   readonly late: readonly string[];
 }
@@ -43,10 +43,13 @@ export class Barrier {
     return this.#isWanted ? this.#nextMonoMs : Number.POSITIVE_INFINITY;
   }
 
-  /** What a request that comes now has to wait for: the next wave. */
-  enter(): RecordKey {
-    this.#isWanted = true;
+  get nextKey(): RecordKey {
     return keyOf(this.#number + 1);
+  }
+
+  /** Asks for the next barrier to start as soon as it may. */
+  enter(): void {
+    this.#isWanted = true;
   }
 
   mayBegin(monoMs: number): boolean {
@@ -61,10 +64,10 @@ export class Barrier {
     called: readonly string[],
   ): void {
     const left = new Map(peers.map((peer) => [peer, called.includes(peer)]));
-    this.#wave = { endMonoMs: monoMs + LIMITS.catchUpMs, left, asked: circle };
+    this.#wave = { endMonoMs: monoMs + LIMITS.barrierMs, left, asked: circle };
     this.#number++;
     this.#isWanted = false;
-    this.#nextMonoMs = monoMs + LIMITS.catchUpPauseMs;
+    this.#nextMonoMs = monoMs + LIMITS.barrierPauseMs;
   }
 
   /**
@@ -80,7 +83,7 @@ export class Barrier {
 
   /** A peer will not answer. */
   failed(peer: string): void {
-    if (this.#wave?.left.delete(peer)) this.#wave.asked = 'in part';
+    if (this.#wave?.left.delete(peer)) this.#wave.asked = 'partial';
   }
 
   /** Once after each wave what came of it. */
@@ -91,7 +94,7 @@ export class Barrier {
     this.#wave = undefined;
     const late = [...left.keys()].filter((peer) => !this.#late.has(peer));
     this.#late = new Set(left.keys());
-    return { key: keyOf(this.#number), asked: left.size === 0 ? asked : 'in part', late };
+    return { key: keyOf(this.#number), asked: left.size === 0 ? asked : 'partial', late };
   }
 }
 

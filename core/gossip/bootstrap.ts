@@ -3,23 +3,15 @@
 // accounts that exist. Where nobody knows anything, all begin together.
 // Invariant: a node that has served before waits no longer than a while, whoever is there.
 
+import type { Schema } from '../crdt/schema.ts';
 import type { Membership } from './membership.ts';
 
 /** Intervals that a node waits for somebody who knows more. */
 const PATIENCE = 2;
-/** Records counted for the log, and how they are called there. */
-const COUNTED = {
-  account: 'accounts',
-  order: 'orders',
-  certificate: 'certificates',
-  authorization: 'authorizations',
-} as const;
-
-type Counts = { [K in (typeof COUNTED)[keyof typeof COUNTED]]: number };
-
 export class Bootstrap {
   readonly #patienceMs: number;
-  readonly #counts: Counts = { accounts: 0, orders: 0, certificates: 0, authorizations: 0 };
+  readonly #schema: Schema;
+  readonly #counts: { [name: string]: number } = {};
   readonly #met = new Set<string>();
   #knowsEnough = false;
   #startMonoMs: number | undefined;
@@ -27,7 +19,9 @@ export class Bootstrap {
   #wasEstablished: boolean | undefined;
   #nextMonoMs = 0;
 
-  constructor(intervalMs: number) {
+  constructor(schema: Schema, intervalMs: number) {
+    this.#schema = schema;
+    for (const { countedAs } of schema.kinds) if (countedAs) this.#counts[countedAs] = 0;
     this.#patienceMs = PATIENCE * intervalMs;
   }
 
@@ -47,7 +41,7 @@ export class Bootstrap {
    * Records that came from peers since this process started. For a node with a new database that
    * is all it knows.
    */
-  get counts(): Readonly<Counts> {
+  get counts(): { readonly [name: string]: number } {
     return this.#counts;
   }
 
@@ -61,7 +55,8 @@ export class Bootstrap {
 
   brought(kinds: readonly string[]): void {
     for (const kind of kinds) {
-      if (Object.hasOwn(COUNTED, kind)) this.#counts[COUNTED[kind as keyof typeof COUNTED]]++;
+      const name = this.#schema.kind(kind)?.countedAs;
+      if (name !== undefined) this.#counts[name]!++;
     }
   }
 

@@ -2,8 +2,10 @@
 // Invariant: `node` is derived from the certificate's public key, so a descriptor names its keys.
 // Never here: how a descriptor is authenticated, and which descriptors are believed.
 
-import { LIMITS } from '../contract/limits.ts';
+import { LIMITS } from '../lib/limits.ts';
 import { sameJson } from '../crdt/canonical.ts';
+import { field, kind } from '../crdt/kind.ts';
+import type { Draft } from '../crdt/record.ts';
 import { fromBase64Url, toUtf8 } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
 import { isJsonObject } from '../lib/json.ts';
@@ -28,7 +30,18 @@ export interface NodeDescriptor {
   readonly madeMs: number;
 }
 
-const NODE = /^[A-Za-z0-9_-]{1,64}$/;
+/** Never deleted, because a removed node must stay rejected. */
+export const NODE = kind('node', {
+  fields: {
+    descriptor: field.last(),
+    status: field.status('member', 'removed'),
+    /** No longer written, but older nodes know it. */
+    incarnation: field.max,
+  },
+  isUrgent: true,
+});
+
+const NODE_ID = /^[A-Za-z0-9_-]{1,64}$/;
 const URL = /^https?:\/\/[\x21-\x7e]*[\x21-\x2e\x30-\x7e]$/;
 const BASE64URL = /^[A-Za-z0-9_-]+$/;
 
@@ -36,11 +49,16 @@ const BASE64URL = /^[A-Za-z0-9_-]+$/;
 export function readDescriptor(json: unknown): NodeDescriptor | undefined {
   if (!isJsonObject(json)) return undefined;
   const { node, url, kem, certificate, madeMs } = json;
-  if (typeof node !== 'string' || !NODE.test(node)) return undefined;
+  if (typeof node !== 'string' || !NODE_ID.test(node)) return undefined;
   if (typeof url !== 'string' || url.length > LIMITS.nodeUrlLength) return undefined;
   if (!URL.test(url) || !isKey(kem) || !isKey(certificate)) return undefined;
   if (typeof madeMs !== 'number' || !Number.isSafeInteger(madeMs) || madeMs < 0) return undefined;
   return { node, url, kem, certificate, madeMs };
+}
+
+/** The descriptor in a `node` record; undefined if it has no valid one. */
+export function descriptorIn(record: Draft | undefined): NodeDescriptor | undefined {
+  return readDescriptor(record && NODE.read(record, 'descriptor'));
 }
 
 /** The descriptor as a record holds it. */

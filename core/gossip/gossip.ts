@@ -1,344 +1,287 @@
-// What a node in a cluster holds besides records: who belongs to it, when to ask whom, who works on
-// what, which members take requests and how many have gone there; and what is due of all that at a
-// moment.
-// Invariant: everything here is lost with the process, and found again.
+// The gossip state machine: membership, rounds and anti-entropy sessions, behind one `step`. It
+// knows records only through a schema and a validator. docs/replication.md explains the protocol.
+//
+// Each peer is in one of these states (rounds.ts):
+//
+//              a round, a local write or a barrier              response says "more"
+//      idle ───────────────────────────────────────► in flight ◄───────────────────┐
+//       ▲  ◄─────────────── response ─────────────────┘ │  │  └────────────────────┘
+//       │                                               │  └─ response rejected ─► quarantined
+//       └── any message ── backing off ◄── unreachable ─┘                               │
+//                               └────── delay ends ─► in flight ◄─── delay ends ────────┘
+//
+// Invariant: at most one sync per peer is in flight, and nothing from a removed node is merged.
+// A step that reads records can be stopped by a cache miss and repeated, so it defers changes that
+// are not idempotent to an `after-commit` input.
 
-import type { Effect, EffectOf } from '../contract/effect.ts';
-import type { Input, JobInput } from '../contract/input.ts';
-import { LIMITS } from '../contract/limits.ts';
-import { type KeyedHash, keyedHash } from '../crdt/digest.ts';
-import { type ReplicaState, vectorOf } from '../crdt/replica.ts';
-import { EMPTY_VECTOR, type VersionVector } from '../crdt/version-vector.ts';
-import { Leases, OWNERSHIP_TTL_MS } from '../lease/leases.ts';
-import type { Now } from '../lib/time.ts';
-import { Barrier, type Ended } from './barrier.ts';
+import { encodeRequest } from '../crdt/delta.ts';
+import { type DigestKey, type KeyedHash, keyedHash } from '../crdt/digest.ts';
+import { syncRequest } from '../crdt/receive.ts';
+import type { Record, RecordKey } from '../crdt/record.ts';
+import { stall, vectorOf } from '../crdt/replica.ts';
+import type { Schema } from '../crdt/schema.ts';
+import type { DeltaLimits } from '../crdt/serve.ts';
+import { assert, unreachable } from '../lib/assert.ts';
+import { LIMITS } from '../lib/limits.ts';
 import { Bootstrap } from './bootstrap.ts';
 import { Conflicts } from './conflicts.ts';
+import type { GossipEffect, Instant, MemoryInput, Store, StoreInput, SyncResult, Validator } from './contract.ts';
+import { Effects } from './effects.ts';
 import { ClockVotes } from './expiry-clock.ts';
-import { Membership, type MembershipOptions } from './membership.ts';
+import { announce, loadMembers, receiveHandshake, register } from './handshake.ts';
+import { Maintenance } from './maintenance.ts';
+import { Membership, type MembershipOptions, type MembershipView } from './membership.ts';
+import { Peers } from './peers.ts';
 import { type RoundOptions, Rounds } from './rounds.ts';
-import type { Exchanged, ExchangeOptions, Exchanging, FollowUp } from './session.ts';
+import { answerRequest, REJECTED, receivePush, receiveResponse, type Sessions, startSync } from './session.ts';
 import { VectorCodecs } from './vector-codec.ts';
 
 /** `peers` are URLs. */
-export interface GossipOptions extends RoundOptions, ExchangeOptions, MembershipOptions {
-  /** For how long a node's claim to a piece of work is good. */
-  readonly ownershipTtlMs?: number;
-  /** How long deletions are told about; a peer that is silent for longer is not waited for. */
+export interface GossipOptions extends RoundOptions, MembershipOptions {
+  readonly digestKey: DigestKey;
+  readonly page: DeltaLimits;
+  /** For a new node, while this one has no clients that a large delta would delay. */
+  readonly bulkPage?: DeltaLimits;
+  /** How long tombstones are kept. The clock of a peer that is silent for longer is ignored. */
   readonly tombstoneTtlMs?: number;
-  /** The own clock does not follow stamps that are further ahead of it than this. */
-  readonly clockToleranceMs?: number;
 }
 
-/** Rounds after which records that nobody speaks for are made own events. */
-const SETTLE_INTERVALS = 8;
-
-type Sha256 = (text: string) => Uint8Array;
-
-/** What an exchange with a peer came to. */
-export type PeerResult = Exchanged & {
-  readonly name: string;
-  /** It has answered our ask. */
-  readonly isAnswer: boolean;
-};
-
-/** What is known of exchanges with a peer, for operators. */
-export interface PeerFacts {
-  readonly answeredMonoMs?: number | undefined;
-  /** Whether contents agreed, when they could last be compared. */
-  readonly agrees?: boolean | undefined;
-  /** Under which name it last numbered its events. */
-  readonly origin?: string | undefined;
+/** What the application provides. `seed` is any 32 bits, so that nodes do not run in lockstep. */
+export interface GossipParts {
+  readonly schema: Schema;
+  readonly validator: Validator;
+  readonly sha256: (text: string) => Uint8Array;
+  readonly seed: number;
 }
 
-const NO_FACTS: PeerFacts = {};
-
-/** What is to be done at a moment. */
-export interface Due {
-  readonly inputs: readonly Input[];
-  readonly effects: readonly Effect[];
-}
-
-export class Gossip implements Exchanging, Pick<RoundOptions, 'fanOut'> {
+export class Gossip {
   readonly hash: KeyedHash;
-  readonly page: GossipOptions['page'];
-  readonly #bulkPage: GossipOptions['page'];
-  #quietFromMs = 0;
-  readonly fanOut: number;
-  readonly membership: Membership;
-  readonly rounds: Rounds;
-  readonly leases: Leases;
-  readonly catchUp: Barrier = new Barrier();
-  /** Requests that other nodes have, or are asked about. */
-  errands = 0;
-  readonly vocabularies: VectorCodecs = new VectorCodecs();
-  readonly disputes: Conflicts = new Conflicts();
-  readonly tombstoneTtlMs: number;
-  readonly #contacts: Bootstrap;
-  readonly #settleAfterMs: number;
-  #settleAtMonoMs = 0;
-  /** Records beyond what was seen, when last looked at. */
-  #ahead: VersionVector = EMPTY_VECTOR;
-  /** Origins of which nothing has come for a while, and no vector speaks for what did. */
-  #stuck: ReadonlySet<string> = new Set();
-  /** What the count under way goes up to: each has its own. */
-  #counted: VersionVector | undefined;
-  #hasServed = false;
-  #news: Effect[] = [];
-  readonly #facts = new Map<string, PeerFacts>();
-  /** Members that take no requests, by the name under which they numbered events then. */
-  readonly #older = new Map<string, string | undefined>();
-  readonly #silent = new Set<string>();
+  // Views of the state. Only `step` changes it.
+  readonly membership: MembershipView;
+  readonly rounds: Pick<Rounds, 'seenBy' | 'isReachable' | 'live'>;
+  readonly peers: Pick<Peers, 'statusOf' | 'isLegacy' | 'isAvailable'>;
+  readonly #membership: Membership;
+  readonly #rounds: Rounds;
+  readonly #peers: Peers;
+  readonly #sessions: Sessions;
+  readonly #bootstrap: Bootstrap;
+  readonly #maintenance: Maintenance;
   readonly #votes: ClockVotes;
+  #quietFromMs = 0;
+  #hasServed = false;
+  /** Log lines that the next `flush` returns. */
+  readonly #lines = new Effects();
 
-  /** `boot`: four bytes of this process, so that nodes do not march in step. */
-  constructor(options: GossipOptions, node: string, boot: Uint8Array, sha256: Sha256) {
-    const seed = boot.reduce((sum, byte) => (sum * 256 + byte) >>> 0, 0);
-    const { page, fanOut, intervalMs, ownershipTtlMs } = options;
-    this.hash = keyedHash(options.digestKey, sha256);
-    this.page = page;
-    this.#bulkPage = options.bulkPage ?? page;
-    this.fanOut = fanOut;
-    this.membership = new Membership(options, ~seed);
-    this.rounds = new Rounds({ peers: [], intervalMs, fanOut }, seed);
-    this.tombstoneTtlMs = options.tombstoneTtlMs ?? LIMITS.tombstoneTtlMs;
-    this.#contacts = new Bootstrap(intervalMs);
-    this.#settleAfterMs = Math.max(SETTLE_INTERVALS * intervalMs, LIMITS.settleAfterMs);
-    this.#votes = new ClockVotes(this.tombstoneTtlMs);
-    const ttlMs = ownershipTtlMs ?? OWNERSHIP_TTL_MS;
-    this.leases = new Leases({ node, ttlMs, stepMs: 2 * intervalMs });
+  constructor(options: GossipOptions, { schema, validator, sha256, seed }: GossipParts) {
+    const { page, bulkPage = page, fanOut, intervalMs } = options;
+    const hash = (this.hash = keyedHash(options.digestKey, sha256));
+    const membership = new Membership(options, ~seed);
+    this.membership = this.#membership = membership;
+    this.rounds = this.#rounds = new Rounds({ peers: [], intervalMs, fanOut }, seed);
+    this.peers = this.#peers = new Peers(membership, this.#rounds);
+    this.#bootstrap = new Bootstrap(schema, intervalMs);
+    this.#maintenance = new Maintenance(hash, intervalMs);
+    this.#votes = new ClockVotes(options.tombstoneTtlMs ?? LIMITS.tombstoneTtlMs);
+    this.#sessions = {
+      ...{ hash, validator, sha256, membership, fanOut, limits: page },
+      bulkLimits: (wallMs) => (wallMs < this.#quietFromMs ? page : bulkPage),
+      codecs: new VectorCodecs(),
+      conflicts: new Conflicts(),
+    };
   }
 
-  /** When something is due next. */
+  /** When the next `tick` is due. */
   get nextMonoMs(): number {
-    const { rounds, membership, leases, catchUp } = this;
     return Math.min(
-      membership.isPassive ? Number.POSITIVE_INFINITY : rounds.nextMonoMs,
-      membership.handshakes.nextMonoMs,
-      leases.nextMonoMs,
-      catchUp.nextMonoMs,
-      this.#contacts.nextMonoMs,
+      this.#membership.isPassive ? Number.POSITIVE_INFINITY : this.#rounds.nextMonoMs,
+      this.#membership.handshakes.nextMonoMs,
+      this.#peers.barrier.nextMonoMs,
+      this.#bootstrap.nextMonoMs,
     );
   }
 
-  /** A client has asked for something. Wall clock, Unix ms. */
-  served(wallMs: number): void {
-    this.#quietFromMs = wallMs + LIMITS.quietMs;
+  /** The key of the next barrier, as `barrier-passed` will report it. */
+  get nextBarrier(): RecordKey {
+    return this.#peers.barrier.nextKey;
   }
 
-  bulkPage(wallMs: number): GossipOptions['page'] {
-    return wallMs < this.#quietFromMs ? this.page : this.#bulkPage;
+  /** What the initial sync still waits for; undefined once it is over, which is final. */
+  awaited({ replica, now }: Instant): string | undefined {
+    const isOver = this.#bootstrap.knowsEnough(replica.isEstablished, this.#membership, now.monoMs);
+    return isOver ? undefined : this.#bootstrap.waitsFor;
   }
 
-  get stuck(): ReadonlySet<string> {
-    return this.#stuck;
-  }
-
-  /** True when this node knows enough to serve; then it stays so. */
-  knowsEnough({ isEstablished }: ReplicaState, monoMs: number): boolean {
-    return this.#contacts.knowsEnough(isEstablished, this.membership, monoMs);
-  }
-
-  /** Why this node does not know enough to serve. */
-  get waitsFor(): string {
-    return this.#contacts.waitsFor;
-  }
-
-  /** What is due now. */
-  due({ wallMs, monoMs }: Now, replica: ReplicaState, sha256: Sha256): Due {
-    const { rounds, membership, leases } = this;
-    const vector = vectorOf(replica);
-    const chores = this.#dueChores(monoMs, replica).map((chore): Input => {
-      return { kind: 'job', job: chore, nowMs: wallMs, afterId: '' };
-    });
-    const isRound = rounds.isRoundDue(monoMs);
-    const peers = membership.isPassive ? [] : rounds.due(monoMs, vector);
-    const calls = peers.map((peer) => this.call(peer, isRound));
-    const lapsed = leases.lapsed(monoMs, { live: rounds.live(monoMs), sha256 });
-    const lapses = lapsed.map((record): Input => ({ kind: 'lease-expired', record }));
-    const urls = membership.handshakes.due(monoMs, vector);
-    return {
-      inputs: [...calls, ...lapses, ...chores],
-      effects: urls.map((url) => ({ kind: 'send-handshake', url })),
-    };
-  }
-
-  /** After an exchange: asks on while a peer has more, leaves one alone that misbehaves. */
-  followUp(result: PeerResult, monoMs: number): Input | undefined {
-    const { rounds } = this;
-    const { name, followUp, seen, clockMs, isAnswer } = result;
-    if (followUp === 'lost') {
-      rounds.heard(name, monoMs, undefined);
-      if (isAnswer) this.failed(name, monoMs);
-      return undefined;
-    }
-    if (followUp !== 'refuse') {
-      rounds.heard(name, monoMs, seen);
-      this.#votes.hear(name, clockMs, monoMs);
-    }
-    this.#gained(result, monoMs);
-    if (isAnswer) this.membership.left(name);
-    if (isAnswer && followUp === 'refuse') this.failed(name, monoMs, true);
-    const isNewest = !isAnswer || followUp === 'refuse' || this.#answered(name, monoMs, followUp);
-    if (followUp !== 'refuse') this.#note(result, monoMs);
-    // Also of a node that begins no rounds: who calls it with more than fits one page is asked back.
-    const asksOn = followUp === 'ask' || !isNewest;
-    return asksOn && rounds.ask(name, monoMs) ? this.call(name) : undefined;
-  }
-
-  /** A peer did not answer, or what it answered is refused. */
-  failed(peer: string, monoMs: number, isRefused: boolean = false): void {
-    this.rounds.failed(peer, monoMs, isRefused);
-    this.membership.doubt(peer);
-    this.membership.left(peer);
-    this.catchUp.failed(peer);
-  }
-
-  /** A member does not know what a request handed on is: until it starts anew. */
-  noteOlder(peer: string): void {
-    this.#older.set(peer, this.factsOf(peer).origin);
-  }
-
-  isLegacy(peer: string): boolean {
-    return this.#older.has(peer) && this.#older.get(peer) === this.factsOf(peer).origin;
-  }
-
-  /** A member has not taken a request, or not answered it: it gets none until it is heard again. */
-  noteSilence(peer: string): void {
-    this.#silent.add(peer);
-  }
-
-  /** Something has come from a member. */
-  heard(peer: string, monoMs: number): void {
-    this.rounds.arrived(peer, monoMs);
-    this.#silent.delete(peer);
-  }
-
-  /** Whether requests can be handed on to a member. */
-  takesRequests(peer: string): boolean {
-    const isThere = this.rounds.isReachable(peer) && !this.#silent.has(peer);
-    return isThere && !this.isLegacy(peer);
-  }
-
-  /** What became due by what has just happened: farewells, and the asks that requests wait for. */
-  dueNow(monoMs: number): readonly Input[] {
-    const farewells = this.membership.removalNotices.takeDue().map(({ descriptor, url }): Input => {
-      return { kind: 'call', peer: descriptor.node, url, seen: null, isFarewell: true };
-    });
-    return farewells.length === 0 ? this.#wave(monoMs) : [...farewells, ...this.#wave(monoMs)];
-  }
-
-  /** Begins the wave of asks that requests wait for, when it may begin. */
-  #wave(monoMs: number): readonly Input[] {
-    if (!this.catchUp.mayBegin(monoMs)) return [];
-    const { rounds } = this;
-    const peers = this.membership.peers.filter((peer) => rounds.isReachable(peer));
-    const away = rounds.peers.filter((peer) => !rounds.isReachable(peer));
-    const areLongGone = away.every((peer) => rounds.goneMs(peer, monoMs) >= LIMITS.lastWordsMs);
-    const circle = away.length === 0 ? 'all' : areLongGone ? 'just gone' : 'reachable';
-    const asked = peers.filter((peer) => rounds.ask(peer, monoMs));
-    this.catchUp.begin(monoMs, circle, peers, asked);
-    return asked.map((peer) => this.call(peer));
-  }
-
-  /** Ends the wave that requests wait for, when all have answered or its time is over. */
-  endWave(monoMs: number): Ended | undefined {
-    const ended = this.catchUp.takeEnded(monoMs);
-    for (const peer of ended?.late ?? [])
-      this.#log('warn', 'slow peer is delaying requests', { peer });
-    return ended;
-  }
-
-  factsOf(peer: string): PeerFacts {
-    return this.#facts.get(peer) ?? NO_FACTS;
-  }
-
-  #note({ name, isAnswer, agrees, origin }: PeerResult, monoMs: number): void {
-    if (!this.membership.members.has(name)) return;
-    const before = this.factsOf(name);
-    this.#facts.set(name, {
-      answeredMonoMs: isAnswer ? monoMs : before.answeredMonoMs,
-      agrees: agrees ?? before.agrees,
-      origin: origin ?? before.origin,
-    });
-  }
-
-  /** What is new about the members, for the shell; the rounds follow. */
-  takeNews(): readonly Effect[] {
-    const news = this.membership.takeNews();
-    if (news.length > 0) this.rounds.keep(this.membership.peers);
-    if (news.length > 0) this.#contacts.keep(this.membership.peers);
-    if (news.length > 0) this.vocabularies.keep(this.membership.members);
-    for (const peer of this.#facts.keys()) {
-      if (news.length === 0 || this.membership.members.has(peer)) continue;
-      this.#facts.delete(peer);
-      this.#older.delete(peer);
-      this.#silent.delete(peer);
-    }
-    if (this.#news.length === 0) return news;
-    const all = [...news, ...this.#news];
-    this.#news = [];
-    return all;
-  }
-
-  /**
-   * The moment, Unix ms, that all members agree has passed, the own clock among them; undefined
-   * while that is open.
-   */
+  /** A time (Unix ms) that has passed on every clock in the cluster; undefined if none is known. */
   agreedMs(ownMs: number, monoMs: number): number | undefined {
-    // Whoever answers at a configured URL and has never done so may be in the right.
-    const absent = this.membership.unidentified;
-    return this.#votes.agreedMs(ownMs, [...this.membership.peers, ...absent], monoMs);
+    // A configured peer that has never answered may be the one with the right clock.
+    const { peers, unidentified } = this.#membership;
+    return this.#votes.agreedMs(ownMs, [...peers, ...unidentified], monoMs);
   }
 
-  call(peer: string, isRound: boolean = false): Input {
-    const url = this.membership.urlOf(peer);
-    return { kind: 'call', peer, url, seen: this.rounds.seenBy(peer) ?? null, isRound };
+  step(node: Instant, input: MemoryInput): readonly GossipEffect[];
+  step(store: Store, input: MemoryInput | StoreInput): readonly GossipEffect[];
+  step(node: Instant, input: MemoryInput | StoreInput): readonly GossipEffect[] {
+    const out = new Effects();
+    const { monoMs } = node.now;
+    switch (input.kind) {
+      case 'tick': this.#tick(node, out); break;
+      case 'flush': this.#flush(monoMs, out); break;
+      case 'committed': this.#committed(node, input.records, input.isMerge, out); break;
+      case 'synced': this.#synced(input.peer, input.isResponse, input.result, monoMs, out); break;
+      case 'configure': this.#membership.configure(input.peers); break;
+      case 'members-loaded': this.#membership.markLoaded(); break;
+      case 'identified': this.#membership.met(input.url, input.descriptor); break;
+      case 'rotated': this.#membership.renew(input.descriptor); break;
+      case 'heard':
+      case 'unresponsive':
+      case 'legacy': this.#peers[input.kind](input.peer, monoMs); break;
+      case 'client-request': this.#quietFromMs = node.now.wallMs + LIMITS.quietMs; break;
+      case 'want-barrier': this.#peers.barrier.enter(); break;
+      case 'retry-peers': this.#rounds.lookAgain(); break;
+      default: this.#read(node as Store, input, out);
+    }
+    return out.list;
   }
 
-  /** The upkeep that is due. */
-  #dueChores(monoMs: number, replica: ReplicaState): readonly JobInput['job'][] {
-    const chores: JobInput['job'][] = [];
-    const isOpen = this.knowsEnough(replica, monoMs);
-    this.#contacts.looked(monoMs);
-    const serves = isOpen && !this.membership.isRemoved;
-    if (serves && !this.#hasServed) this.#log('info', 'node is ready to serve requests', {});
+  #read(store: Store, input: StoreInput, out: Effects): void {
+    const { replica, now } = store;
+    const membership = this.#membership;
+    switch (input.kind) {
+      case 'unreachable':
+        this.#peers.failed(input.peer, now.monoMs);
+        return out.commit(replica, { state: stall(replica, input.peer) });
+      case 'handshake-failed':
+        return membership.missed(input.url, input.reason, now.monoMs);
+      case 'load-members':
+        return loadMembers(store, out, membership, input.afterId);
+      case 'announce':
+        return announce(store, out, membership.self);
+      case 'register':
+        return void register(store, out, input.descriptor);
+      case 'rotate':
+        announce(store, out, input.descriptor, input.by);
+        return out.afterCommit({ kind: 'rotated', descriptor: input.descriptor });
+      case 'establish':
+        return out.commit(replica, { state: { ...replica, isEstablished: true } });
+      case 'scrub':
+        return this.#maintenance.scrub(store, out);
+      case 'adopt-orphans':
+        return this.#maintenance.adoptOrphans(store, out);
+      case 'piggyback-start': {
+        const encoder = this.#sessions.codecs.of(input.peer).speech(this.#sessions.sha256);
+        // No peer is named, so that it does not continue a fetch that may be in progress.
+        return out.push({ kind: 'piggyback', body: encodeRequest(syncRequest(replica, ''), encoder) });
+      }
+      default:
+        // A removed node stops gossiping, even with messages in flight.
+        if (!membership.isRemoved) this.#message(store, input, out);
+    }
+  }
+
+  #message(store: Store, input: Message, out: Effects): void {
+    const sessions = this.#sessions;
+    if (input.kind === 'handshake') {
+      return receiveHandshake(store, out, this.#membership, input.url, input.descriptor);
+    }
+    if (input.kind === 'sync') {
+      assert(input.peer !== this.#membership.self.node, 'a node never syncs with itself');
+      return startSync(store, out, sessions, input);
+    }
+    const { from: peer } = input;
+    const isResponse = input.kind === 'sync-response';
+    const isRemoved = this.#membership.removed.has(peer);
+    // The response to a removal notice is not merged, but it does end that sync.
+    if (isRemoved && !isResponse) return;
+    const result = isRemoved ? REJECTED : this.#receive(store, input, out);
+    if (result.followUp === 'reject') out.log('warn', 'rejected invalid data from peer', { peer });
+    out.afterCommit({ kind: 'synced', peer, isResponse, result });
+  }
+
+  #receive(store: Store, input: Extract<Message, { from: string }>, out: Effects): SyncResult {
+    const [sessions, peer] = [this.#sessions, input.from];
+    switch (input.kind) {
+      case 'sync-response':
+      case 'piggyback-response':
+        return receiveResponse(store, out, sessions, peer, input.page);
+      case 'piggyback-request': {
+        const answered = answerRequest(store, sessions, peer, input.ask, input.limits);
+        out.push({ kind: 'piggyback', body: answered.reply ?? null });
+        return answered;
+      }
+      case 'sync-request': {
+        const { exchange, ask, push } = input;
+        if (push === null) this.#rounds.called(peer, store.now.monoMs);
+        const { reply, ...result } =
+          push === null ? answerRequest(store, sessions, peer, ask) : receivePush(store, out, sessions, peer, push);
+        if (reply !== undefined) out.push({ kind: 'reply', exchange, page: reply });
+        // The push is committed first, and the response is built from the state after it.
+        else if (result.followUp === 'rest') out.push({ kind: 'queue', input: { ...input, push: null } });
+        return result;
+      }
+      default:
+        return unreachable(input);
+    }
+  }
+
+  #tick(node: Instant, out: Effects): void {
+    const { replica, now: { monoMs } } = node;
+    const [membership, vector] = [this.#membership, vectorOf(replica)];
+    const isSynced = this.awaited(node) === undefined;
+    this.#bootstrap.looked(monoMs);
+    const serves = isSynced && !membership.isRemoved;
+    if (serves && !this.#hasServed) this.#lines.log('info', 'node is ready to serve requests');
     this.#hasServed = serves;
-    if (isOpen && !replica.isEstablished) chores.push('establish');
-    const counted = replica.scrub?.to;
-    if (counted !== undefined && counted !== this.#counted) chores.push('count');
-    this.#counted = counted;
-    if (monoMs < this.#settleAtMonoMs) return chores;
-    this.#settleAtMonoMs = monoMs + this.#settleAfterMs;
-    const isStuck = ([origin, seq]: readonly [string, number]): boolean => {
-      return this.#ahead.get(origin) === seq;
-    };
-    this.#stuck = new Set([...replica.ahead].filter(isStuck).map(([origin]) => origin));
-    this.#ahead = replica.ahead;
-    return this.#stuck.size > 0 ? [...chores, 'settle'] : chores;
+    const reason = this.#rounds.isRoundDue(monoMs) ? 'round' : 'news';
+    const due = membership.isPassive ? [] : this.#rounds.due(monoMs, vector);
+    for (const peer of due) this.#peers.sync(peer, out, reason);
+    if (isSynced && !replica.isEstablished) out.push({ kind: 'queue', input: { kind: 'establish' } });
+    this.#maintenance.tick(replica, monoMs, out);
+    for (const url of membership.handshakes.due(monoMs, vector)) out.push({ kind: 'send-handshake', url });
   }
 
-  #gained({ name, gain, isAnswer }: PeerResult, monoMs: number): void {
+  #flush(monoMs: number, out: Effects): void {
+    const membership = this.#membership;
+    const news = membership.takeNews();
+    if (news.length > 0) {
+      this.#rounds.keep(membership.peers);
+      this.#bootstrap.keep(membership.peers);
+      this.#sessions.codecs.keep(membership.members);
+      this.#peers.prune();
+    }
+    out.push(...news, ...this.#lines.list.splice(0));
+    for (const { descriptor, url } of membership.removalNotices.takeDue()) {
+      const peer = descriptor.node;
+      out.push({ kind: 'queue', input: { kind: 'sync', peer, url, seen: null, reason: 'removal' } });
+    }
+    this.#peers.startBarrier(monoMs, out);
+    const ended = this.#peers.barrier.takeEnded(monoMs);
+    if (ended === undefined) return;
+    for (const peer of ended.late) this.#lines.log('warn', 'slow peer is delaying requests', { peer });
+    out.push({ kind: 'barrier-passed', key: ended.key, coverage: ended.asked });
+  }
+
+  #committed({ replica, now }: Instant, records: readonly Record[], isMerge: boolean, out: Effects): void {
+    for (const record of records) if (record.kind === 'node') this.#membership.observe(record);
+    if (this.#membership.takeMisrepresentation()) out.push({ kind: 'queue', input: { kind: 'announce' } });
+    // A peer pushes its own writes to everyone, unless rounds skip peers.
+    const passesOn = !isMerge || this.#sessions.fanOut > 0;
+    if (records.some(({ dot }) => passesOn || dot.origin === replica.origin)) this.#rounds.hurry(now.monoMs);
+  }
+
+  #synced(peer: string, isResponse: boolean, result: SyncResult, monoMs: number, out: Effects): void {
+    const { followUp, clockMs, gain } = result;
+    if (followUp === 'again' || followUp === 'rest') this.#votes.hear(peer, clockMs, monoMs);
+    this.#peers.synced(peer, isResponse, result, monoMs, out);
     if (gain === undefined) return;
-    this.#contacts.brought(gain.kinds);
-    if (!gain.isComplete || !isAnswer) return;
-    if (!this.#contacts.met(name, gain.isEstablished, monoMs)) return;
-    const { membership } = this;
-    const fields = {
-      peer: membership.urlOf(name),
-      ...this.#contacts.counts,
-      cluster_nodes: membership.members.size + 1,
-    };
-    this.#log('info', 'first-contact merge complete', fields);
-  }
-
-  #log(level: 'info' | 'warn', message: string, fields: EffectOf<'log'>['fields']): void {
-    this.#news.push({ kind: 'log', level, target: 'gossip', message, fields });
-  }
-
-  /** False when the answer was older than the wave under way, so that it has to be asked again. */
-  #answered(peer: string, monoMs: number, followUp: FollowUp): boolean {
-    this.rounds.answered(peer, monoMs);
-    return this.catchUp.answered(peer, followUp === 'rest');
+    this.#bootstrap.brought(gain.kinds);
+    if (!gain.isComplete || !isResponse || !this.#bootstrap.met(peer, gain.isEstablished, monoMs)) return;
+    this.#lines.log('info', 'first-contact merge complete', {
+      peer: this.#membership.urlOf(peer),
+      ...this.#bootstrap.counts,
+      cluster_nodes: this.#membership.members.size + 1,
+    });
   }
 }
+
+/** The inputs that are traffic with a peer. */
+type Message = Extract<StoreInput, { kind: 'sync' | 'handshake' } | { from: string }>;

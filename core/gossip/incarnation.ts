@@ -1,7 +1,7 @@
 // Under which name a node numbers its events: a new one for each process, and whenever it has
 // forgotten some of them. Invariant: no name is used twice, whatever was restored or copied.
 
-import { LIMITS } from '../contract/limits.ts';
+import { LIMITS } from '../lib/limits.ts';
 import { nodeOf } from '../crdt/record.ts';
 import type { ReplicaState } from '../crdt/replica.ts';
 

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../contract/limits.ts';
+import { LIMITS } from '../lib/limits.ts';
 import { encodeDelta } from '../crdt/delta.ts';
 import { digestFrom } from '../crdt/digest.ts';
 import { first, last } from '../crdt/lattice.ts';

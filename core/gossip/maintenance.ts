@@ -1,112 +1,84 @@
-// What a node of a cluster does besides exchanges so that they can go on for ever: it counts what
-// its database holds, settles what a vanished node left behind, and purges old tombstones.
-// Invariant: each is a page of work that can be done twice without harm.
-// Never here: when (core/gossip/gossip.ts), the mathematics (core/crdt).
+// Background work that keeps anti-entropy correct: the scrub, which rebuilds the digest from the
+// database, and the adoption of records that a vanished sender left without a version vector.
+// Invariant: each step is one bounded batch, and is idempotent.
 
-import type { JobInput } from '../contract/input.ts';
-import { LIMITS } from '../contract/limits.ts';
-import type { Position } from '../crdt/delta.ts';
-import { type Entry, lostRows } from '../crdt/manifest.ts';
+import type { KeyedHash } from '../crdt/digest.ts';
 import { adoptOrphans } from '../crdt/orphans.ts';
-import { type Dot, keyText, type Record } from '../crdt/record.ts';
-import { purge, type ReplicaUpdate } from '../crdt/replica.ts';
-import { isTombstone } from '../crdt/schema.ts';
-import { beginScrub, hasLost, scrub } from '../crdt/scrub.ts';
-import type { Transaction } from '../runtime/transaction.ts';
-import { type Exchanging, viewOf } from './session.ts';
+import type { Record } from '../crdt/record.ts';
+import type { ReplicaState } from '../crdt/replica.ts';
+import { hasLost, scrub } from '../crdt/scrub.ts';
+import { EMPTY_VECTOR, type VersionVector } from '../crdt/version-vector.ts';
+import { LIMITS } from '../lib/limits.ts';
+import type { Store } from './contract.ts';
+import type { Effects } from './effects.ts';
+import { viewOf } from './view.ts';
 
-/**
- * Counts one page of all records, and learns that they exist. Returns the chore for the next one.
- */
-export function countPage(
-  tx: Transaction,
-  { hash }: Exchanging,
-  chore: JobInput,
-): JobInput | undefined {
-  const read: Record[] = [];
-  const see = (row: Record): boolean => {
-    read.push(row);
-    // What was written since the rows were asked for is warm.
-    const now = tx.peek(row);
-    return now === undefined || (now !== null && sameDot(now.dot, row.dot));
-  };
-  const outcome = scrub(tx.replica, viewOf(tx), hash, LIMITS.selectionPage, see);
-  // Some record came in below where these rows end: they may lack it.
-  const isLate = tx.instant.generation !== tx.replica.generation;
-  const next = { ...chore, afterId: 'more' };
-  if (isLate) return next;
-  tx.advance(outcome);
-  const isDone = outcome.state.scrub === null;
-  tx.know(read, isDone);
-  if (!isDone) return next;
-  tx.mark('records were counted');
-  if (!hasLost(tx.replica, outcome.state)) return undefined;
-  tx.mark('a count found other records');
-  const message = 'database records are missing or corrupted; repairing from peers';
-  tx.log('error', 'gossip', message);
-  return undefined;
-}
+/** Rounds without progress after which records beyond the vector count as orphans. */
+const ORPHAN_ROUNDS = 8;
 
-function sameDot(a: Dot, b: Dot): boolean {
-  return a.origin === b.origin && a.seq === b.seq;
-}
+export class Maintenance {
+  readonly #hash: KeyedHash;
+  readonly #adoptAfterMs: number;
+  #adoptAtMonoMs = 0;
+  /** The dots beyond our vector at the last check, and the origins that have not moved since. */
+  #ahead: VersionVector = EMPTY_VECTOR;
+  #stuck: ReadonlySet<string> = new Set();
+  /** Identifies the scrub in progress by the vector at which it ends. */
+  #scrubbing: VersionVector | undefined;
 
-/** Makes own events of records from these origins, for which no vector speaks. */
-export function settleStuck(
-  tx: Transaction,
-  { hash }: Exchanging,
-  origins: ReadonlySet<string>,
-): void {
-  const outcome = ofOneInstant(tx, () => {
-    return adoptOrphans(tx.replica, viewOf(tx), hash, LIMITS.selectionPage, origins);
-  });
-  if (outcome === undefined) return;
-  tx.advance(outcome);
-  if (outcome.put.length > 0) tx.mark('records were settled');
-}
-
-/**
- * Purges one page of tombstones, and checks the same rows against the manifest. Returns the chore
- * for the next page.
- */
-export function purgePage(tx: Transaction, ttlMs: number, chore: JobInput): JobInput | undefined {
-  const after = positionOf(chore.afterId);
-  const rows = viewOf(tx).deletables(after, LIMITS.selectionPage);
-  const last = rows.length < LIMITS.selectionPage ? undefined : rows.at(-1);
-  // The rows are as old as their load: skip entries that have changed since, and reread tombstones.
-  const lost = lostRows(tx.instant.manifest, rows, after, last ?? null).filter((entry) => {
-    return tx.replica.manifest.get(keyText(entry)) === entry;
-  });
-  const tombstones = tx.records(rows.filter(isTombstone)).filter((row) => row !== undefined);
-  const purged = purge(tx.replica, [...tombstones, ...lost], chore.nowMs, ttlMs);
-  if (purged.remove.length > 0) tx.mark('tombstones were purged');
-  const unreported = lost.filter((entry) => !isTombstone(entry) && !entry.isReported);
-  const outcome = unreported.length === 0 ? purged : reportLost(tx, purged, unreported);
-  if (outcome.remove.length > 0) tx.advance(outcome);
-  return last && { ...chore, afterId: `${last.kind} ${last.id}` };
-}
-
-/**
- * Starts the repair of lost rows. Evicts any cached copies, which would hide the loss, and rebuilds
- * the digest, so that it differs from those of peers and triggers a full reconciliation.
- */
-function reportLost(tx: Transaction, update: ReplicaUpdate, lost: readonly Entry[]): ReplicaUpdate {
-  const manifest = new Map(update.state.manifest);
-  for (const entry of lost) {
-    manifest.set(keyText(entry), { ...entry, isReported: true });
-    tx.log('error', 'gossip', 'a record is missing from the database', { record: keyText(entry) });
+  constructor(hash: KeyedHash, intervalMs: number) {
+    this.#hash = hash;
+    this.#adoptAfterMs = Math.max(ORPHAN_ROUNDS * intervalMs, LIMITS.adoptAfterMs);
   }
-  const state = tx.isSingleNode ? update.state : beginScrub(update.state);
-  return { state: { ...state, manifest }, put: [], remove: [...update.remove, ...lost] };
-}
 
-/** Does it on rows that belong to the replica as it is now; undefined when it moves on too fast. */
-function ofOneInstant(tx: Transaction, act: () => ReplicaUpdate): ReplicaUpdate | undefined {
-  if (tx.instant !== tx.replica && !tx.forgetRows()) return undefined;
-  return act();
-}
+  /** Queues the work that is due. */
+  tick(replica: ReplicaState, monoMs: number, out: Effects): void {
+    const to = replica.scrub?.to;
+    if (to !== undefined && to !== this.#scrubbing) out.push({ kind: 'queue', input: { kind: 'scrub' } });
+    this.#scrubbing = to;
+    if (monoMs < this.#adoptAtMonoMs) return;
+    this.#adoptAtMonoMs = monoMs + this.#adoptAfterMs;
+    const stuck = [...replica.ahead].filter(([origin, seq]) => this.#ahead.get(origin) === seq);
+    this.#stuck = new Set(stuck.map(([origin]) => origin));
+    this.#ahead = replica.ahead;
+    if (stuck.length > 0) out.push({ kind: 'queue', input: { kind: 'adopt-orphans' } });
+  }
 
-function positionOf(text: string): Position {
-  const [kind = '', id = ''] = text.split(' ');
-  return text === '' ? null : { kind, id };
+  /** Scrubs one batch, and queues the next. */
+  scrub(store: Store, out: Effects): void {
+    const { replica } = store;
+    const keys: Record[] = [];
+    const update = scrub(replica, viewOf(store), this.#hash, LIMITS.selectionPage, (row) => {
+      keys.push(row);
+      // A record that was written after the rows were requested is in the cache.
+      const cached = store.peek(row);
+      const { origin, seq } = row.dot;
+      return cached === undefined || (cached?.dot.origin === origin && cached.dot.seq === seq);
+    });
+    // If a record has since arrived below the end of these rows, they are read again.
+    const isCurrent = store.snapshot.generation === replica.generation;
+    const isLast = isCurrent && update.state.scrub === null;
+    if (isCurrent) {
+      out.commit(replica, update);
+      out.push({ kind: 'scrubbed', keys, isLast });
+    }
+    if (!isLast) {
+      // Without a digest nothing can be compared, so that scrub runs at full speed.
+      out.push({ kind: 'queue', input: { kind: 'scrub' }, isPaced: replica.hasDigest });
+      return;
+    }
+    out.mark('records were counted');
+    if (!hasLost(replica, update.state)) return;
+    out.mark('a count found other records');
+    out.log('error', 'database records are missing or corrupted; repairing from peers');
+  }
+
+  adoptOrphans(store: Store, out: Effects): void {
+    const { replica } = store;
+    // The rows must be of this very instant. Under constant writes, the next check tries again.
+    if (store.snapshot !== replica && !store.forgetRows()) return;
+    const update = adoptOrphans(replica, viewOf(store), this.#hash, LIMITS.selectionPage, this.#stuck);
+    out.commit(replica, update);
+    if (update.put.length > 0) out.mark('records were settled');
+  }
 }

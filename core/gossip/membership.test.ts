@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Command } from '../contract/input.ts';
-import { LIMITS } from '../contract/limits.ts';
+import { LIMITS } from '../lib/limits.ts';
 import type { Record } from '../crdt/record.ts';
 import { EMPTY_VECTOR } from '../crdt/version-vector.ts';
 import { toHex } from '../lib/bytes.ts';

@@ -4,16 +4,15 @@
 // start; what was removed never comes back.
 // Never here: writing records (introduction.ts), keys and how they are verified.
 
-import type { Effect } from '../contract/effect.ts';
-import { LIMITS } from '../contract/limits.ts';
-import { valueOf } from '../crdt/lattice.ts';
+import type { GossipEffect } from './contract.ts';
+import { LIMITS } from '../lib/limits.ts';
 import type { Record } from '../crdt/record.ts';
 import { assert } from '../lib/assert.ts';
 import { toHex } from '../lib/bytes.ts';
 import {
   issuerOf,
   type NodeDescriptor,
-  readDescriptor,
+  descriptorIn,
   sameDescriptor,
   sameKeys,
 } from './descriptor.ts';
@@ -44,6 +43,13 @@ interface Contact {
 
 const STRANGER: Contact = { node: undefined, failures: 0 };
 
+/** The part that is safe to use outside the state machine. */
+export type MembershipView = Pick<
+  Membership,
+  | 'self' | 'isRemoved' | 'isLoaded' | 'isPassive' | 'members' | 'present' | 'peers' | 'removed'
+  | 'unidentified' | 'urlOf' | 'withIssuer' | 'hasRoomFor' | 'isGenuine'
+>;
+
 export class Membership {
   #self: NodeDescriptor;
   /** When to introduce ourselves at which configured URL. */
@@ -56,7 +62,7 @@ export class Membership {
   readonly #issuers = new Map<string, string>();
   readonly #removed = new Set<string>();
   #refusals = new Map<string, string>();
-  #news: Effect[] = [];
+  #news: GossipEffect[] = [];
   #isLoaded = false;
   #isChanged = false;
   #isRemoved = false;
@@ -157,7 +163,7 @@ export class Membership {
   /** Takes in a `node` record as it is now. */
   observe(record: Record): void {
     const { id, fields } = record;
-    const descriptor = readDescriptor(valueOf(fields['descriptor']));
+    const descriptor = descriptorIn(record);
     if (id === this.self.node) {
       const isForeign = descriptor !== undefined && !sameKeys(descriptor, this.self);
       if (isForeign && this.#isLoaded) this.#isMisrepresented = true;
@@ -197,7 +203,7 @@ export class Membership {
     this.#setContact(url, { ...contact, failures });
     const fields = { peer: url, reason: reason.slice(0, LIMITS.nodeUrlLength) };
     // A node that is started a little later is found by then; if it is not, somebody should look.
-    const isNews = failures === 1 || failures === LIMITS.introductionsBeforeWarning;
+    const isNews = failures === 1 || failures === LIMITS.handshakesBeforeWarning;
     const level = failures === 1 ? 'info' : 'warn';
     if (isNews) this.#log(level, 'no KEM key for peer, skipping', fields);
   }
@@ -242,7 +248,7 @@ export class Membership {
   }
 
   /** What has to be said since the last time: changes of the members, and lines for the log. */
-  takeNews(): readonly Effect[] {
+  takeNews(): readonly GossipEffect[] {
     if (!this.#isLoaded) return [];
     const news = this.#news;
     if (this.#isChanged) {

@@ -2,7 +2,7 @@
 // go on serving clients alone: nobody takes its messages any more, and it would never hear why.
 // Invariant: one call at a time for each; nothing that a removed node says is taken in.
 
-import { LIMITS } from '../contract/limits.ts';
+import { LIMITS } from '../lib/limits.ts';
 import type { NodeDescriptor } from './descriptor.ts';
 
 /** A removed node that is told so. */

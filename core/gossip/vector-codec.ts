@@ -6,7 +6,7 @@
 // Invariant: a name stands for one vector on every node and for ever, so what is understood is what
 // was meant; memory only decides how long a message is.
 
-import { LIMITS } from '../contract/limits.ts';
+import { LIMITS } from '../lib/limits.ts';
 import type { VectorDecoder, VectorEncoder } from '../crdt/delta.ts';
 import {
   type Difference,

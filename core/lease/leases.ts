@@ -1,258 +1,259 @@
-// Who works on what. A node that validates a challenge or has a certificate made says so in the
-// record itself, in its field `owner`: node, moment of the claim, epoch. Others leave the record
-// alone while that lease is good, and one of them takes it over, in the next epoch, when it lapses.
+// The lease state machine: which node works on a record. The lease is a field of the record, with
+// the holder, an epoch and the time of the claim, and it replicates with the record.
 //
-// The owner counts `ttlMs` from its claim, and acts no longer. Everybody else counts a little more,
-// from the moment at which this lease, in this version, was first seen here; so no clock is ever
-// compared with another. Who takes over is settled by rendezvous hash over record and node: the
-// first of the live nodes at once, each other a step later, so nothing hangs on one dead node.
-// An owner that stops in order gives its lease back: then others take it over without waiting.
+// The holder acts for `ttlMs` after its last write. Every other node waits 5 % longer, from when it
+// first saw that version, so clocks are never compared. Candidates for a takeover are ranked by
+// rendezvous hash: the first acts at once and each other one a step later, in case that one is dead.
+// A holder that shuts down releases its leases, which expire immediately.
 //
-// Invariant: a lease saves work and excludes nobody: on two sides of a partition both take over,
-// and records have to merge all the same.
-//
-// To measure it from outside: each version of a lease appears once in a persist of its owner. Its
-// window ends `ttlMs` later on that owner's monotonic clock. A taking over is a persist whose
-// `owner` has another epoch; the gap is its moment less the end of the window of the version that
-// was replaced. A version the taker had not seen, such as a renewal behind a partition, has no gap.
+// Invariant: a lease is advisory. During a partition both sides take over, so the work must be
+// idempotent and its results must merge.
 
-import { stateOf } from '../crdt/columns.ts';
 import type { Timestamp } from '../crdt/hlc.ts';
-import { claim, type Lease, released, renewed } from '../crdt/lattice.ts';
-import { keyText, nodeOf, type Record, type RecordKey } from '../crdt/record.ts';
+import { field, kind } from '../crdt/kind.ts';
+import { claim, LATTICES, type Lease, released, renewed } from '../crdt/lattice.ts';
+import { type Draft, type Fields, keyOf, keyText, type RecordKey } from '../crdt/record.ts';
+import { assert } from '../lib/assert.ts';
 import { toHex } from '../lib/bytes.ts';
 
-/** A lease is good for so long, unless the configuration says otherwise (`ownership_ttl_secs`). */
+/** A lease on something other than a record, such as a cluster-wide job. */
+export const LEASE = kind('lease', { fields: { claim: field.lease }, isUrgent: true });
+
+/** The default of `ownership_ttl_secs`. */
 export const OWNERSHIP_TTL_MS = 150_000;
-/** Leases watched at once. Those beyond are found by the next sweep. */
+/** Leases watched at once. The next sweep finds any others. */
 export const MAX_WATCHED = 16_384;
-/** Taken over in one go, and how soon the next ones follow. */
+/** Takeovers per tick, and the pause before the next ones. */
 const BATCH = 256;
 const BATCH_PAUSE_MS = 100;
-/** How long each leaves a lease that was given back to those before it: all of them are there. */
+/** The step between candidates for a released lease. It is short because they are all alive. */
 const SHORT_STEP_MS = 1_000;
-/** Others wait longer than the owner by one part in so many: clocks run at different rates. */
+/** Others wait longer than the holder by one part in this many, because clocks drift. */
 const RATE_MARGIN = 20;
-/** Kinds of records that say who works on them. Records of others may say anything. */
-const OWNED: ReadonlySet<string> = new Set(['authorization', 'order']);
+
+/**
+ * The states of a lease as this node sees it, and what each request writes in them. `claim` starts
+ * a new epoch, and a request that is not listed does nothing. Time moves a lease down within its
+ * group; a newly stored version starts again at the top of its group.
+ */
+// biome-ignore format: one row per state
+export const TRANSITIONS = {
+  /** No node has claimed it. */
+  free:      { claim: 'claim', renew: 'claim' },
+  /** Ours; a third of the TTL has passed; the TTL has passed; others may take over. */
+  held:      { claim: 'claim', renew: 'renew', release: 'release' },
+  aging:     { claim: 'claim', renew: 'renew', release: 'release' },
+  overdue:   { claim: 'claim', renew: 'renew', release: 'release' },
+  abandoned: { claim: 'claim', renew: 'renew', release: 'release', 'take-over': 'claim' },
+  /** Not ours; unchanged for longer than the TTL, or released. */
+  foreign:   { claim: 'claim', renew: 'claim' },
+  expired:   { claim: 'claim', renew: 'claim', 'take-over': 'claim' },
+  /** It expired in the last possible epoch, so this node works without a claim. */
+  seized:    { claim: 'claim', renew: 'claim' },
+} as const;
+
+export type LeaseState = keyof typeof TRANSITIONS;
+
+/** A request changes nothing until its write comes back as `stored`. */
+export type LeaseRequest =
+  | { readonly kind: 'claim' | 'renew' | 'take-over'; readonly record: Draft; readonly at: Timestamp }
+  | { readonly kind: 'release'; readonly record: Draft };
+
+export type LeaseInput =
+  | LeaseRequest
+  /** `isActive`: the work on this record is not finished. */
+  | { readonly kind: 'stored'; readonly record: Draft; readonly isActive: boolean }
+  | { readonly kind: 'removed' | 'seize'; readonly key: RecordKey }
+  /** `live` are the other nodes that were heard from recently. */
+  | { readonly kind: 'tick'; readonly live: readonly string[] }
+  | { readonly kind: 'sweep' };
+
+export type LeaseEffect =
+  | { readonly kind: 'write'; readonly fields: Fields }
+  /** It is this node's turn to take over. This repeats after a step if nothing comes of it. */
+  | { readonly kind: 'expired'; readonly key: RecordKey }
+  /** No claim can win, because a Byzantine peer has used up the epochs. */
+  | { readonly kind: 'exhausted' }
+  /** Some leases could not be watched, so report all active records as `stored` again. */
+  | { readonly kind: 'rescan' };
 
 export interface LeaseOptions {
-  /** The id of this node. */
   readonly node: string;
-  /** For how long a claim is good, ms. */
   readonly ttlMs: number;
-  /** How long a node leaves to each that ranks before it, ms: more than a change takes to arrive. */
+  /** The wait for each candidate ranked before this node. Longer than a write takes to arrive. */
   readonly stepMs: number;
+  readonly sha256: (text: string) => Uint8Array;
   readonly maxWatched?: number;
 }
 
-/** What a choice by rank needs: who else is there, and a hash. */
-export interface Candidates {
-  /** Ids of other nodes that have been heard of lately. */
-  readonly live: readonly string[];
-  readonly sha256: (text: string) => Uint8Array;
-}
-
-/** A record or what is to become of one. */
-type Draft = Omit<Record, 'dot'>;
-
 interface Watched {
   readonly key: RecordKey;
-  /** Undefined: the work began before this node was in a cluster. */
+  /** Undefined if the work began before this node joined a cluster. */
   readonly lease: Lease | undefined;
-  /** When it was first seen as it is. */
+  /** When this version was first seen. */
   readonly sinceMonoMs: number;
-  /** When to look at it next; not before it has lapsed. */
-  readonly lookMonoMs: number;
-  /** This node does the work without a claim. */
+  readonly checkMonoMs: number;
   readonly isSeized?: true;
 }
 
+const NONE: readonly LeaseEffect[] = [];
+
 export class Leases {
   readonly #options: LeaseOptions;
-  readonly #lapseMs: number;
-  /** By the moment they were first seen: whatever changes goes to the end. */
+  readonly #expiryMs: number;
+  /** In the order of `sinceMonoMs`. */
   readonly #watched = new Map<string, Watched>();
-  /** Those of them that were given back, and lapsed by that. */
-  readonly #returned = new Set<string>();
+  /** The released ones, which have expired whatever their age. */
+  readonly #released = new Set<string>();
   #nextMonoMs = Number.POSITIVE_INFINITY;
-  #isIncomplete = false;
+  #hasOverflowed = false;
 
   constructor(options: LeaseOptions) {
     this.#options = options;
-    this.#lapseMs = options.ttlMs + Math.ceil(options.ttlMs / RATE_MARGIN);
+    this.#expiryMs = options.ttlMs + Math.ceil(options.ttlMs / RATE_MARGIN);
+    assert(this.#expiryMs > options.ttlMs, 'the holder stops before others take over');
   }
 
-  /** Leases of work under way, of whichever node. */
+  /** Active leases of all nodes. */
   get size(): number {
     return this.#watched.size;
   }
 
-  /** When `lapsed` may have something to say. */
+  /** When the next `tick` is due. */
   get nextMonoMs(): number {
     return this.#nextMonoMs;
   }
 
-  /** Says once whether there was no room for some: then work under way is to be observed again. */
-  takeIncomplete(): boolean {
-    const isIncomplete = this.#isIncomplete;
-    this.#isIncomplete = false;
-    return isIncomplete;
+  /** The records whose leases this node has. */
+  get own(): readonly RecordKey[] {
+    return [...this.#watched.values()].filter(({ lease }) => this.#isOwn(lease)).map(({ key }) => key);
   }
 
-  /** Sees a version of a record: a lease that changed is young again, work that ended is no more. */
-  observe(record: Record, monoMs: number): void {
-    const isWork = OWNED.has(record.kind) && stateOf(record) === 'processing';
-    const isUnderWay = isWork || record.kind === 'lease';
-    if (!isUnderWay && this.#watched.size === 0) return;
-    const text = keyText(record);
-    if (!isUnderWay) {
-      this.#drop(text);
-      return;
+  stateOf(record: Draft, monoMs: number): LeaseState {
+    const [lease, watched] = [leaseOf(record), this.#watched.get(keyText(record))];
+    const isOwn = this.#isOwn(lease);
+    if (watched && isSame(watched.lease, lease) && monoMs >= this.#expiryOf(watched)) {
+      return isOwn ? 'abandoned' : 'expired';
     }
+    const { ttlMs } = this.#options;
+    const ageMs = this.ageMs(record, monoMs);
+    if (isOwn) return ageMs >= ttlMs ? 'overdue' : ageMs >= ttlMs / 3 ? 'aging' : 'held';
+    if (ageMs >= ttlMs) return 'foreign';
+    return lease === undefined ? 'free' : watched?.isSeized ? 'seized' : 'foreign';
+  }
+
+  /** For how long this node has seen the lease unchanged. */
+  ageMs(key: RecordKey, monoMs: number): number {
+    return monoMs - (this.#watched.get(keyText(key))?.sinceMonoMs ?? monoMs);
+  }
+
+  step(monoMs: number, input: LeaseInput): readonly LeaseEffect[] {
+    switch (input.kind) {
+      case 'stored':
+        if (input.isActive) this.#watch(input.record, monoMs);
+        else if (this.size > 0) this.#drop(keyText(input.record));
+        return NONE;
+      case 'removed':
+        this.#drop(keyText(input.key));
+        return NONE;
+      case 'seize':
+        this.#seize(keyText(input.key), monoMs);
+        return NONE;
+      case 'tick':
+        return monoMs < this.#nextMonoMs ? NONE : this.#tick(monoMs, input.live);
+      case 'sweep': {
+        const hasOverflowed = this.#hasOverflowed;
+        this.#hasOverflowed = false;
+        return hasOverflowed ? [{ kind: 'rescan' }] : NONE;
+      }
+      default:
+        return this.#request(input, monoMs);
+    }
+  }
+
+  #request(request: LeaseRequest, monoMs: number): readonly LeaseEffect[] {
+    const { record } = request;
+    const row: Transitions = TRANSITIONS[this.stateOf(record, monoMs)];
+    const [action, before] = [row[request.kind], leaseOf(record)];
+    if (action === undefined) return NONE;
+    assert(action === 'claim' || this.#isOwn(before), 'only the holder renews or releases');
+    const lease =
+      request.kind === 'release' ? released(before!) : action === 'renew' ? renewed(before!) : claim(before, request.at, this.#options.node);
+    if (request.kind === 'take-over' && before && LATTICES.lease.leq(lease, before)) {
+      return [{ kind: 'exhausted' }];
+    }
+    return [{ kind: 'write', fields: { [record.kind === LEASE.name ? 'claim' : 'owner']: lease } }];
+  }
+
+  #watch(record: Draft, monoMs: number): void {
+    const [text, lease] = [keyText(record), leaseOf(record)];
     const before = this.#watched.get(text);
-    const lease = ownerOf(record);
     if (before !== undefined && isSame(before.lease, lease)) return;
     this.#drop(text);
-    if (this.#watched.size >= (this.#options.maxWatched ?? MAX_WATCHED)) {
-      this.#isIncomplete = true;
+    if (this.size >= (this.#options.maxWatched ?? MAX_WATCHED)) {
+      this.#hasOverflowed = true;
       return;
     }
-    const { kind, id } = record;
-    const lookMonoMs = lease?.released ? monoMs : monoMs + this.#lapseMs;
-    this.#watched.set(text, { key: { kind, id }, lease, sinceMonoMs: monoMs, lookMonoMs });
-    if (lease?.released) this.#returned.add(text);
-    this.#nextMonoMs = Math.min(this.#nextMonoMs, lookMonoMs);
+    const checkMonoMs = lease?.released ? monoMs : monoMs + this.#expiryMs;
+    this.#watched.set(text, { key: keyOf(record), lease, sinceMonoMs: monoMs, checkMonoMs });
+    if (lease?.released) this.#released.add(text);
+    this.#nextMonoMs = Math.min(this.#nextMonoMs, checkMonoMs);
   }
 
-  /** The record has been removed. */
-  forget(key: RecordKey): void {
-    this.#drop(keyText(key));
+  #seize(text: string, monoMs: number): void {
+    const watched = this.#watched.get(text);
+    assert(watched && monoMs >= this.#expiryOf(watched), 'only an expired lease is seized');
+    const checkMonoMs = monoMs + this.#expiryMs;
+    this.#drop(text);
+    this.#watched.set(text, { ...watched, sinceMonoMs: monoMs, checkMonoMs, isSeized: true });
   }
 
   #drop(text: string): void {
     this.#watched.delete(text);
-    this.#returned.delete(text);
+    this.#released.delete(text);
   }
 
-  /**
-   * This node does the work of a lapsed lease that nobody can claim any more. Others will do it too: a
-   * lease saves work and excludes nobody.
-   */
-  seize(key: RecordKey, monoMs: number): void {
-    const text = keyText(key);
-    const watched = this.#watched.get(text)!;
-    const lookMonoMs = monoMs + this.#lapseMs;
-    this.#drop(text);
-    this.#watched.set(text, { ...watched, sinceMonoMs: monoMs, lookMonoMs, isSeized: true });
-  }
-
-  /** The field of a record that this node begins to work on, or takes over. */
-  claimed({ fields }: Draft, at: Timestamp): { readonly owner: Lease } {
-    return { owner: claim(ownerOf({ fields }), at, this.#options.node) };
-  }
-
-  /** The field of a record that this node goes on working on after a start. */
-  continued(record: Draft, at: Timestamp): { readonly owner: Lease } {
-    const lease = ownerOf(record);
-    const isOurs = lease?.node === this.#options.node && !lease.released;
-    return isOurs ? { owner: renewed(lease) } : this.claimed(record, at);
-  }
-
-  /** What this node does for all, and orders that it works on: some of them, if there are many. */
-  own(most: number): readonly RecordKey[] {
-    const { node } = this.#options;
-    const own = [...this.#watched.values()].filter(({ key, lease }) => {
-      return lease?.node === node && !lease.released && key.kind !== 'authorization';
-    });
-    return own.slice(0, most).map(({ key }) => key);
-  }
-
-  /** The field of a record that this node leaves to others; undefined where it has nothing to leave. */
-  returned(record: Draft): Lease | undefined {
-    const lease = ownerOf(record);
-    const isOurs = lease?.node === this.#options.node && !lease.released;
-    return isOurs ? released(lease) : undefined;
-  }
-
-  /** Whether a record under way is this node's, whoever of its processes began. */
-  isOwn(record: Record): boolean {
-    const { origin } = record.dot;
-    const writer = nodeOf(origin);
-    return (ownerOf(record)?.node ?? writer) === this.#options.node;
-  }
-
-  /** Whether another node works on it. */
-  isForeign(record: Draft): boolean {
-    const lease = ownerOf(record);
-    return lease !== undefined && lease.node !== this.#options.node;
-  }
-
-  /** Whether this node may still act on it: it owns it, and its time is not over. */
-  isHeld(record: Draft, monoMs: number): boolean {
-    const watched = this.#watched.get(keyText(record));
-    const isOthers = this.isForeign(record) || ownerOf(record)?.released === true;
-    if (isOthers && watched?.isSeized !== true) return false;
-    return watched === undefined || monoMs < watched.sinceMonoMs + this.#options.ttlMs;
-  }
-
-  /** Whether a good part of its time is over, so that its owner should renew it. */
-  isAging(record: Draft, monoMs: number): boolean {
-    const watched = this.#watched.get(keyText(record));
-    return watched !== undefined && monoMs >= watched.sinceMonoMs + this.#options.ttlMs / 3;
-  }
-
-  /** Whether its lease has lapsed; undefined or for how long it has not changed here, ms. */
-  lapsedMs(record: Draft, monoMs: number): number | undefined {
-    const watched = this.#watched.get(keyText(record));
-    if (watched === undefined || !isSame(watched.lease, ownerOf(record))) return undefined;
-    return monoMs >= this.#lapseOf(watched) ? monoMs - watched.sinceMonoMs : undefined;
-  }
-
-  /**
-   * The records that this node has to take over now. Each is named again after a step, should
-   * nothing have come of it.
-   */
-  lapsed(monoMs: number, candidates: Candidates): readonly RecordKey[] {
-    if (monoMs < this.#nextMonoMs) return [];
+  #tick(monoMs: number, live: readonly string[]): readonly LeaseEffect[] {
     const { stepMs } = this.#options;
-    const taken: RecordKey[] = [];
-    let nextMonoMs = Number.POSITIVE_INFINITY;
-    for (const [text, watched] of this.#inOrder()) {
-      const lapseMonoMs = this.#lapseOf(watched);
-      let { lookMonoMs } = watched;
-      if (lookMonoMs <= monoMs) {
-        const waitMs = this.#returned.has(text) ? SHORT_STEP_MS : stepMs;
-        const turnMonoMs = lapseMonoMs + waitMs * this.#rank(text, watched, candidates);
-        if (turnMonoMs > monoMs) {
-          lookMonoMs = Math.min(turnMonoMs, monoMs + stepMs);
-        } else if (taken.length < BATCH) {
-          taken.push(watched.key);
-          lookMonoMs = monoMs + stepMs;
-        } else lookMonoMs = monoMs + BATCH_PAUSE_MS;
-        this.#watched.set(text, { ...watched, lookMonoMs });
+    const effects: LeaseEffect[] = [];
+    this.#nextMonoMs = Number.POSITIVE_INFINITY;
+    for (const [text, watched] of this.#byExpiry()) {
+      const expiryMonoMs = this.#expiryOf(watched);
+      let { checkMonoMs } = watched;
+      if (checkMonoMs <= monoMs) {
+        assert(expiryMonoMs <= monoMs, 'a lease is not checked before it expires');
+        const waitMs = this.#released.has(text) ? SHORT_STEP_MS : stepMs;
+        const turnMonoMs = expiryMonoMs + waitMs * this.#rank(text, watched, live);
+        if (turnMonoMs > monoMs) checkMonoMs = Math.min(turnMonoMs, monoMs + stepMs);
+        else if (effects.length < BATCH) {
+          effects.push({ kind: 'expired', key: watched.key });
+          checkMonoMs = monoMs + stepMs;
+        } else checkMonoMs = monoMs + BATCH_PAUSE_MS;
+        this.#watched.set(text, { ...watched, checkMonoMs });
       }
-      nextMonoMs = Math.min(nextMonoMs, lookMonoMs);
-      // Those behind it were seen later, and none is looked at before it lapses.
-      if (lapseMonoMs > monoMs) break;
+      this.#nextMonoMs = Math.min(this.#nextMonoMs, checkMonoMs);
+      // All that follow expire later still.
+      if (expiryMonoMs > monoMs) break;
     }
-    this.#nextMonoMs = nextMonoMs;
-    return taken;
+    return effects;
   }
 
-  /** By the moment at which they lapse. */
-  *#inOrder(): Iterable<readonly [text: string, watched: Watched]> {
-    for (const text of this.#returned) yield [text, this.#watched.get(text)!];
+  *#byExpiry(): Iterable<readonly [text: string, watched: Watched]> {
+    for (const text of this.#released) yield [text, this.#watched.get(text)!];
     yield* this.#watched;
   }
 
-  #lapseOf({ lease, sinceMonoMs, isSeized }: Watched): number {
-    return lease?.released && !isSeized ? sinceMonoMs : sinceMonoMs + this.#lapseMs;
+  #expiryOf({ lease, sinceMonoMs, isSeized }: Watched): number {
+    return lease?.released && !isSeized ? sinceMonoMs : sinceMonoMs + this.#expiryMs;
   }
 
-  /** How many of the live nodes come before this one for this record; who gives it back comes last. */
-  #rank(record: string, { lease }: Watched, { live, sha256 }: Candidates): number {
-    const { node: own } = this.#options;
+  #isOwn(lease: Lease | undefined): boolean {
+    return lease?.node === this.#options.node && !lease.released;
+  }
+
+  /** How many live nodes come before this one. The node that released the lease comes last. */
+  #rank(record: string, { lease }: Watched, live: readonly string[]): number {
+    const { node: own, sha256 } = this.#options;
     const leaver = lease?.released ? lease.node : undefined;
     const others = live.filter((node) => node !== own && node !== leaver);
     if (own === leaver) return others.length;
@@ -261,17 +262,22 @@ export class Leases {
   }
 }
 
-/** The lease on a record, if it has one; a record of kind `lease` is nothing else. */
-export function ownerOf({ fields }: Pick<Record, 'fields'>): Lease | undefined {
+type Transitions = { readonly [R in LeaseRequest['kind']]?: 'claim' | 'renew' | 'release' };
+
+/** Whether this node may act on a record whose lease is in this state. */
+export function mayAct(state: LeaseState): boolean {
+  return state === 'held' || state === 'aging' || state === 'free' || state === 'seized';
+}
+
+export function mayTakeOver(state: LeaseState): boolean {
+  return 'take-over' in TRANSITIONS[state];
+}
+
+export function leaseOf({ fields }: Pick<Draft, 'fields'>): Lease | undefined {
   return (fields['owner'] ?? fields['claim']) as Lease | undefined;
 }
 
 function isSame(a: Lease | undefined, b: Lease | undefined): boolean {
-  return (
-    a?.epoch === b?.epoch &&
-    a?.claimedAt === b?.claimedAt &&
-    a?.node === b?.node &&
-    a?.released === b?.released &&
-    a?.renewals === b?.renewals
-  );
+  if (a === undefined || b === undefined) return a === b;
+  return LATTICES.lease.leq(a, b) && LATTICES.lease.leq(b, a);
 }

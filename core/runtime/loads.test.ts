@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../contract/limits.ts';
+import { LIMITS } from '../lib/limits.ts';
 import type { Record, RecordKey } from '../crdt/record.ts';
 import { emptyReplica } from '../crdt/replica.ts';
 import { Cache } from './cache.ts';

@@ -4,7 +4,7 @@
 
 import type { EffectOf } from '../contract/effect.ts';
 import type { Input, Loaded } from '../contract/input.ts';
-import { LIMITS } from '../contract/limits.ts';
+import { LIMITS } from '../lib/limits.ts';
 import { keyText, type RecordKey } from '../crdt/record.ts';
 import type { ReplicaState } from '../crdt/replica.ts';
 import { assert } from '../lib/assert.ts';

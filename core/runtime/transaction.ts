@@ -6,7 +6,7 @@
 import type { Effect, RangeQuery } from '../contract/effect.ts';
 import type { LogLevel } from '../contract/event.ts';
 import type { Input, Loaded, News } from '../contract/input.ts';
-import { LIMITS } from '../contract/limits.ts';
+import { LIMITS } from '../lib/limits.ts';
 import type { Primitives } from '../contract/primitives.ts';
 import type { Selection } from '../crdt/columns.ts';
 import type { Timestamp } from '../crdt/hlc.ts';

@@ -49,7 +49,7 @@ test('an order that a silent node has made is said not to exist', () => {
 test('503 is right, and so is a refusal when the node has answered, or is long gone', () => {
   assert.equal(answer(parted(), refusal('order', 503, 'serverInternal')), []);
   assert.equal(answer(parted(), NOBODY, HEARD), []);
-  assert.equal(answer(parted(), NOBODY, undefined, 1 + LIMITS.lastWordsMs), []);
+  assert.equal(answer(parted(), NOBODY, undefined, 1 + LIMITS.recentlyGoneMs), []);
 });
 
 test('a node that is no member is not waited for', () => {

@@ -1,6 +1,6 @@
 // Is a client told that there is no such account, order or authorization, though a node that has just
 // fallen silent has it? That node may have told the client a moment ago, and nobody else.
-// Sees: such a refusal by a node that has heard the holder within `lastWordsMs`, and not since the request
+// Sees: such a refusal by a node that has heard the holder within `recentlyGoneMs`, and not since the request
 // came. Cannot see: changed keys; orders and authorizations that the holder has not made. Excuses: a
 // holder that was replaced meanwhile; worlds with copies of a node, removals or older versions.
 
@@ -96,7 +96,7 @@ function judge(
           ? problemOf(response) === 'accountDoesNotExist'
           : response.status === 404;
       const sinceMs = now.monoMs - (heardMonoMs.get(holder) ?? Number.NEGATIVE_INFINITY);
-      return isDenied && sinceMs < LIMITS.lastWordsMs && isMember(holder, node, world);
+      return isDenied && sinceMs < LIMITS.recentlyGoneMs && isMember(holder, node, world);
     });
     // Another node has answered, and was looked at when it did.
     if (denied === undefined || response.from !== undefined) continue;

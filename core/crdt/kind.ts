@@ -1,0 +1,98 @@
+// Declares a kind of record. One declaration gives the lattice of each field, the validator for
+// records from peers, and the TypeScript type of each value.
+// Invariant: a released field never changes its lattice, because stored records and older nodes
+// depend on it. Adding a kind or a field changes no stored record.
+
+import type { Json } from '../lib/json.ts';
+import type { Columns } from './columns.ts';
+import { FIELD_BOUNDS, LATTICES, type Lattice, type Lease, UNKNOWN_BOUNDS, valueOf } from './lattice.ts';
+import type { Draft, Fields } from './record.ts';
+import type { Shape } from './shape.ts';
+
+export interface Field<T = unknown> {
+  readonly lattice: Lattice;
+  /** Extracts the value from its stored form. */
+  readonly read: (stored: Json) => T;
+  /** Validates that value. The lattice has already validated the form around it. */
+  readonly shape?: Shape<T> | undefined;
+  /** The most UTF-16 code units that it can take, where that is not negligible. */
+  readonly maxSize: number;
+}
+
+type FieldTable = { readonly [name: string]: Field };
+
+export interface KindSpec<F extends FieldTable = FieldTable, R extends keyof F = keyof F> {
+  readonly fields: F;
+  /** Fields that every version of a record has. */
+  readonly required?: readonly R[];
+  /** A rule that involves the ID or several fields. It must hold for any join of valid records. */
+  readonly isValid?: (record: Draft) => boolean;
+  /** Records can be deleted, which leaves a tombstone. An ID is never reused after that. */
+  readonly isDeletable?: true;
+  /** Every node drops a record after this time (Unix ms), without a tombstone. It never changes. */
+  readonly expiresMs?: (fields: Fields) => number | undefined;
+  /** Records that are sent ahead of bulk data, because they are small and others wait for them. */
+  readonly isUrgent?: true | ((fields: Fields) => boolean);
+  /** Often looked up when absent. Even a single node then keeps a Bloom filter of the keys. */
+  readonly isFiltered?: true;
+  /** The name under which these records are counted in the log after the initial sync. */
+  readonly countedAs?: string;
+  /** What the database indexes. The `state` column defaults to the `status` field. */
+  readonly columns?: (fields: Fields) => Omit<Columns, 'state'>;
+  readonly state?: (fields: Fields) => string | undefined;
+}
+
+export interface Kind extends KindSpec {
+  readonly name: string;
+}
+
+type ValueIn<F> = F extends Field<infer T> ? T : never;
+/** The type of a field's value: `Value<typeof ORDER, 'made'>`. */
+export type Value<K extends Kind, N extends keyof K['fields']> = ValueIn<K['fields'][N]>;
+
+export interface TypedKind<F extends FieldTable, R extends keyof F> extends Kind {
+  readonly fields: F;
+  /** The value of a field; undefined if it is not set. */
+  read<N extends keyof F & string>(
+    record: Pick<Draft, 'fields'>,
+    name: N,
+  ): ValueIn<F[N]> | (N extends R ? never : undefined);
+}
+
+/** The kinds of field. lattice.ts defines how each one merges. */
+export const field = {
+  /** A first-writer-wins register. */
+  first: <T = Json>(shape?: Shape<T>) => register(LATTICES.first, shape),
+  /** A last-writer-wins register. */
+  last: <T = Json>(shape?: Shape<T>) => register(LATTICES.last, shape),
+  /** A status that only moves towards the last of these values. */
+  status: <T extends string>(...values: readonly T[]) => plain<T>(LATTICES.status(values)),
+  max: plain<number>(LATTICES.max),
+  set: plain<readonly string[]>(LATTICES.set, FIELD_BOUNDS.size),
+  lease: plain<Lease>(LATTICES.lease),
+  /** A register with the size limit and merge rule that older nodes apply to unknown fields. */
+  opaque: <T = Json>(shape?: Shape<T>) => register(LATTICES.opaque, shape, UNKNOWN_BOUNDS.size),
+} as const;
+
+/** `born` is the creation dot. It tells a deleted record from a new one once the tombstone is gone. */
+const TOMBSTONE_FIELDS = { deleted: field.first(), born: field.opaque() };
+
+export function kind<F extends FieldTable, R extends keyof F & string = never>(
+  name: string,
+  spec: KindSpec<F, R>,
+): TypedKind<F, R> {
+  const fields = spec.isDeletable ? { ...spec.fields, ...TOMBSTONE_FIELDS } : spec.fields;
+  const read = (record: Pick<Draft, 'fields'>, field: string): never => {
+    const stored = record.fields[field];
+    return (stored === undefined ? undefined : fields[field]!.read(stored)) as never;
+  };
+  return { ...spec, name, fields, read };
+}
+
+function register<T>(lattice: Lattice, shape?: Shape<T>, maxSize: number = FIELD_BOUNDS.size): Field<T> {
+  return { lattice, read: valueOf as (stored: Json) => T, shape, maxSize };
+}
+
+function plain<T>(lattice: Lattice, maxSize = 0): Field<T> {
+  return { lattice, read: (stored) => stored as T, maxSize };
+}

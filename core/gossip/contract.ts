@@ -1,0 +1,169 @@
+// The inputs and effects of the gossip state machine, as plain data, and the port through which it
+// reads records.
+
+import type { RangeQuery, Selection } from '../crdt/columns.ts';
+import type { Timestamp } from '../crdt/hlc.ts';
+import type { Draft, Record, RecordKey } from '../crdt/record.ts';
+import type { ReplicaState, ReplicaUpdate } from '../crdt/replica.ts';
+import type { DeltaLimits } from '../crdt/serve.ts';
+import type { VersionVector } from '../crdt/version-vector.ts';
+import type { Json } from '../lib/json.ts';
+import type { LogEffect, MarkEffect } from '../lib/log.ts';
+import type { Now } from '../lib/time.ts';
+import type { NodeDescriptor } from './descriptor.ts';
+
+/** The node at one instant. */
+export interface Instant {
+  readonly now: Now;
+  readonly replica: ReplicaState;
+}
+
+/** Read access to the records. Any read may throw a cache miss; the step is then repeated. */
+export interface Store extends Instant {
+  /** The replica state that belongs to the rows of `select` and `ranges`. */
+  readonly snapshot: ReplicaState;
+  /** The wall clock at the first attempt of this step, Unix ms. */
+  readonly startedMs: number;
+  stored(key: RecordKey): Record | undefined;
+  records(keys: readonly RecordKey[]): readonly (Record | undefined)[];
+  /** From the cache only: null if the record does not exist, undefined if that is unknown. */
+  peek(key: RecordKey): Record | null | undefined;
+  need(keys: readonly RecordKey[], selections?: readonly Selection[]): void;
+  select(selection: Selection): readonly Record[];
+  ranges(ranges: readonly RangeQuery[]): readonly (readonly Record[])[];
+  /** Discards the rows read so far. False if that has happened too often. */
+  forgetRows(): boolean;
+  timestamp(): Timestamp;
+}
+
+/** The application's checks of a record from a peer, beyond those of the schema. */
+export interface Validator {
+  /** The invalid part of the record, if any. Its whole delta is then rejected. */
+  validate(theirs: Record, ours: Record | undefined): string | undefined;
+  /** If two versions contradict each other, the version to merge in place of theirs. */
+  resolve(theirs: Record, ours: Record): Record | undefined;
+}
+
+/** What the network delivers. `from` is the authenticated node ID of the sender. */
+export type NetworkInput =
+  /** Answered with a `reply`. `push` is a delta to merge first. */
+  | { readonly kind: 'sync-request'; readonly exchange: number; readonly from: string; readonly ask: Json; readonly push: Json | null }
+  | { readonly kind: 'sync-response'; readonly from: string; readonly page: Json }
+  | { readonly kind: 'unreachable'; readonly peer: string; readonly reason: string }
+  /** `url` is the one that this node called, or null if the peer called. */
+  | { readonly kind: 'handshake'; readonly url: string | null; readonly descriptor: NodeDescriptor }
+  | { readonly kind: 'handshake-failed'; readonly url: string; readonly reason: string };
+
+export type NetworkEffect =
+  /** Comes back as `sync-response` or `unreachable`. */
+  | {
+      readonly kind: 'send-sync';
+      readonly peer: string;
+      readonly url: string;
+      /** The encoded request. */
+      readonly ask: Json;
+      /** A delta for the peer to merge before it responds. */
+      readonly push: Json | null;
+      /** A small, frequent sync between rounds, which may use the fast channel. */
+      readonly isBrief: boolean;
+    }
+  /** Answers any call from a peer. */
+  | { readonly kind: 'reply'; readonly exchange: number; readonly page: Json }
+  /** Comes back as `handshake` or `handshake-failed`. */
+  | { readonly kind: 'send-handshake'; readonly url: string }
+  /** From now on, the host accepts messages from exactly these nodes. */
+  | {
+      readonly kind: 'members';
+      readonly members: readonly NodeDescriptor[];
+      /** IDs that are rejected permanently. */
+      readonly removed: readonly string[];
+      /** Members that are being sent a removal notice. They may respond, but not call. */
+      readonly farewells: readonly string[];
+    };
+
+/** Starts a sync. `seen` is the peer's last known vector. */
+export interface Sync {
+  readonly kind: 'sync';
+  readonly peer: string;
+  readonly url: string;
+  readonly seen: VersionVector | null;
+  readonly reason: 'round' | 'news' | 'removal';
+}
+
+/** Inputs that read records. */
+export type StoreInput =
+  | NetworkInput
+  | Sync
+  | { readonly kind: 'load-members'; readonly afterId?: string }
+  | { readonly kind: 'announce' | 'establish' | 'scrub' | 'adopt-orphans' }
+  | { readonly kind: 'register'; readonly descriptor: NodeDescriptor }
+  | { readonly kind: 'rotate'; readonly descriptor: NodeDescriptor; readonly by: string | undefined }
+  // A sync that travels inside the application's own messages. The first two return `piggyback`.
+  | { readonly kind: 'piggyback-start'; readonly peer: string }
+  | { readonly kind: 'piggyback-request'; readonly from: string; readonly ask: Json; readonly limits: DeltaLimits }
+  | { readonly kind: 'piggyback-response'; readonly from: string; readonly page: Json };
+
+/** Inputs that only change the machine's memory. */
+export type MemoryInput =
+  /** `flush` follows every step of the node, and returns what has become due. */
+  | { readonly kind: 'tick' | 'flush' | 'members-loaded' }
+  | { readonly kind: 'configure'; readonly peers: readonly string[] }
+  | { readonly kind: 'committed'; readonly records: readonly Record[]; readonly isMerge: boolean }
+  | { readonly kind: 'synced'; readonly peer: string; readonly isResponse: boolean; readonly result: SyncResult }
+  | { readonly kind: 'identified'; readonly url: string | null; readonly descriptor: NodeDescriptor }
+  | { readonly kind: 'rotated'; readonly descriptor: NodeDescriptor }
+  // What the application reports about its own calls and clients.
+  | { readonly kind: 'heard' | 'unresponsive' | 'legacy'; readonly peer: string }
+  | { readonly kind: 'client-request' | 'want-barrier' | 'retry-peers' };
+
+/** Changes of membership that the application may want to audit. */
+export type MembershipEvent =
+  | { readonly kind: 'peer-introduced'; readonly peer: string; readonly node: string }
+  | { readonly kind: 'node-key-rotated'; readonly node: string; readonly by: string | undefined };
+
+export type GossipEffect =
+  | NetworkEffect
+  | LogEffect
+  | MarkEffect
+  /** Commit this replica state and its records together. */
+  | { readonly kind: 'commit'; readonly update: ReplicaUpdate }
+  | { readonly kind: 'write'; readonly record: Draft }
+  | { readonly kind: 'event'; readonly event: MembershipEvent }
+  /** Step with this input as soon as the effects before it are committed. */
+  | { readonly kind: 'after-commit'; readonly input: MemoryInput }
+  /** Step with this input later, in a transaction of its own. */
+  | { readonly kind: 'queue'; readonly input: StoreInput; readonly isPaced?: boolean }
+  /** The scrub has read these keys. After the last batch, no others exist. */
+  | { readonly kind: 'scrubbed'; readonly keys: readonly RecordKey[]; readonly isLast: boolean }
+  | { readonly kind: 'barrier-passed'; readonly key: RecordKey; readonly coverage: Coverage | 'partial' }
+  | { readonly kind: 'piggyback'; readonly body: Json };
+
+/** The members that a barrier has heard from. Each level includes the ones before it. */
+export const COVERAGES = ['reachable', 'just gone', 'all'] as const;
+export type Coverage = (typeof COVERAGES)[number];
+
+/**
+ * What to do with a peer next: sync again now, wait for the next round, or back off. `lost` means
+ * that it referred to a base vector that we no longer have. It is alive, and will resend in full.
+ */
+export type FollowUp = 'again' | 'rest' | 'reject' | 'lost';
+
+/** What one message of a sync has shown about the peer. */
+export interface SyncResult {
+  readonly followUp: FollowUp;
+  /** Its version vector, if the message had it. */
+  readonly seen: VersionVector | undefined;
+  /** Its expiry clock: see ReplicaState. */
+  readonly clockMs: number;
+  /** Whether the digests match, if they could be compared. */
+  readonly agrees?: boolean | undefined;
+  readonly origin?: string | undefined;
+  /** Set if a delta was merged. */
+  readonly gain?: {
+    /** The kind of each record that was new here. */
+    readonly kinds: readonly string[];
+    /** Our vector now covers the peer's. */
+    readonly isComplete: boolean;
+    readonly isEstablished: boolean;
+  };
+}

@@ -1,0 +1,124 @@
+// Validates a delta from a peer, merges it, and reacts to what it reveals: that this node has lost
+// its own writes, or that the two replicas have diverged.
+// Invariant: one invalid record rejects the whole delta, so the vector never passes a skipped write.
+
+import type { Delta } from '../crdt/delta.ts';
+import type { KeyedHash } from '../crdt/digest.ts';
+import { type Receipt, receive, skipOwn } from '../crdt/receive.ts';
+import { keyOf, type Record } from '../crdt/record.ts';
+import { pullEverything, type ReplicaState, reincarnate, vectorOf } from '../crdt/replica.ts';
+import { beginScrub } from '../crdt/scrub.ts';
+import { joinVectors, MAX_ORIGINS } from '../crdt/version-vector.ts';
+import { LIMITS } from '../lib/limits.ts';
+import type { Conflicts } from './conflicts.ts';
+import type { Store, SyncResult, Validator } from './contract.ts';
+import { descriptorIn, sameDescriptor } from './descriptor.ts';
+import type { Effects } from './effects.ts';
+import { mayReincarnate, nextIncarnation } from './incarnation.ts';
+import type { Membership } from './membership.ts';
+import { viewOf } from './view.ts';
+
+export interface Merger {
+  readonly hash: KeyedHash;
+  readonly validator: Validator;
+  readonly conflicts: Conflicts;
+  readonly membership: Membership;
+}
+
+export function mergeDelta(store: Store, out: Effects, merger: Merger, peer: string, delta: Delta): SyncResult {
+  const about = { seen: delta.complete?.vector, clockMs: delta.clockMs };
+  const valid = validated(store, out, merger, peer, delta);
+  const receipt = valid && received(store, out, merger, peer, valid);
+  if (receipt === undefined) return { ...about, followUp: 'reject' };
+  const { replica } = store;
+  if (receipt.result === 'forgotten') {
+    const origin = nextIncarnation(replica);
+    out.commit(replica, { state: reincarnate(replica, origin) });
+    out.mark('a new incarnation was taken');
+    const message = "database is missing this node's own writes; recovering them from peers";
+    out.log('warn', message, { peer, origin });
+    return { ...about, followUp: 'again' };
+  }
+  markMerge(replica, out, peer, receipt);
+  const { agrees, result, put, state } = receipt;
+  const added = put.filter((record) => !store.stored(record) && !state.schema.isTombstone(record));
+  const kinds = added.map(({ kind }) => kind);
+  const gain = { kinds, isComplete: result === 'complete', isEstablished: delta.isEstablished };
+  if (agrees !== false || !merger.conflicts.mayReconcile(peer, store.now.monoMs)) {
+    out.commit(replica, receipt);
+    const isMore = result === 'merged' && delta.next !== null;
+    return { ...about, followUp: isMore ? 'again' : 'rest', agrees, gain };
+  }
+  out.mark('a divergence was noticed');
+  out.log('error', 'replicas have diverged; starting a full sync', { peer });
+  // Our own digest may be the wrong one, so rebuild it as well.
+  const scrubbing = state.scrub === null ? beginScrub(state) : state;
+  out.commit(replica, { ...receipt, state: pullEverything(scrubbing, peer) });
+  // Wait for the next round, so that a divergence that never heals cannot flood the network.
+  return { ...about, followUp: 'rest', agrees, gain };
+}
+
+/** The delta with conflicts resolved; undefined if it is invalid. */
+function validated(store: Store, out: Effects, merger: Merger, peer: string, delta: Delta): Delta | undefined {
+  const { validator, membership, conflicts } = merger;
+  if (hasTooManyOrigins(store.replica, delta)) {
+    out.log('error', 'peer reported too many origins', { peer });
+    return undefined;
+  }
+  const incoming = [...delta.records, ...(delta.scan?.records ?? [])];
+  const ours = store.records(incoming.map(keyOf));
+  for (const [at, record] of incoming.entries()) {
+    const field =
+      store.replica.schema.invalid(record) ??
+      forgeryIn(record, membership) ??
+      validator.validate(record, ours[at]);
+    if (field === undefined) continue;
+    out.log('error', 'peer sent an invalid record', { peer, field, id: record.id });
+    return undefined;
+  }
+  const records = incoming.map((record, at) => {
+    const resolved = ours[at] && validator.resolve(record, ours[at]);
+    if (resolved === undefined) return record;
+    conflicts.note(peer, store.now.monoMs);
+    const message = `peer sent conflicting ${record.kind} data; keeping the local copy`;
+    out.log('error', message, { peer, id: record.id });
+    return resolved;
+  });
+  const scan = delta.scan && { ...delta.scan, records: records.splice(delta.records.length) };
+  return { ...delta, records, scan };
+}
+
+/** Undefined if the peer claims more writes of ours than we can have made. */
+function received(store: Store, out: Effects, { hash }: Merger, peer: string, delta: Delta): Receipt | undefined {
+  const expiredMs = store.now.wallMs - LIMITS.expiredRetentionMs;
+  const receipt = receive(store.replica, viewOf(store), hash, peer, delta, expiredMs);
+  if (receipt.result !== 'forgotten' || mayReincarnate(store.replica)) return receipt;
+  out.log('error', 'peer reported writes that this node never made', { peer });
+  const skipped = skipOwn(store.replica, delta);
+  if (skipped === undefined) return undefined;
+  out.mark('numbers of own events were skipped');
+  return receive(skipped, viewOf(store), hash, peer, delta, expiredMs);
+}
+
+/** A descriptor that its node did not sign could hide that node from all that start later. */
+function forgeryIn(record: Record, membership: Membership): string | undefined {
+  if (record.kind !== 'node' || record.fields['descriptor'] === undefined) return undefined;
+  const descriptor = descriptorIn(record);
+  const isSigned =
+    descriptor?.node === record.id &&
+    (sameDescriptor(membership.members.get(record.id), descriptor) || membership.isGenuine(descriptor));
+  return isSigned ? undefined : 'node.descriptor';
+}
+
+/** Our vector must not outgrow what peers accept. */
+function hasTooManyOrigins(state: ReplicaState, { complete }: Delta): boolean {
+  if (complete === null || complete.vector.size + state.seen.size < MAX_ORIGINS) return false;
+  return joinVectors(vectorOf(state), complete.vector).size >= MAX_ORIGINS;
+}
+
+function markMerge(before: ReplicaState, out: Effects, peer: string, { put, result, state }: Receipt): void {
+  if (put.length > 0) out.mark('records merged from a peer');
+  if (put.some(({ dot }) => dot.origin === before.origin)) out.mark('concurrent versions were joined');
+  if (result === 'merged') out.mark('a page was not the last');
+  if (before.pulls.get(peer)?.scan && !state.pulls.has(peer)) out.mark('a full reconciliation ran');
+}

@@ -1,0 +1,123 @@
+// What this process has learned about its peers, and what it does after each sync: sync again, wait
+// for the next round, or back off.
+// Invariant: nothing here is durable. It is all learned again after a restart.
+
+import { LIMITS } from '../lib/limits.ts';
+import { Barrier } from './barrier.ts';
+import type { Sync, SyncResult } from './contract.ts';
+import type { Effects } from './effects.ts';
+import type { Membership } from './membership.ts';
+import type { Rounds } from './rounds.ts';
+
+export interface PeerStatus {
+  readonly answeredMonoMs?: number | undefined;
+  /** Whether the digests matched at the last comparison. */
+  readonly agrees?: boolean | undefined;
+  /** Its current origin, which changes when it restarts. */
+  readonly origin?: string | undefined;
+}
+
+const UNKNOWN: PeerStatus = {};
+
+export class Peers {
+  readonly barrier = new Barrier();
+  readonly #membership: Membership;
+  readonly #rounds: Rounds;
+  readonly #status = new Map<string, PeerStatus>();
+  /** Members that did not understand a newer message, with the origin that they had then. */
+  readonly #legacy = new Map<string, string | undefined>();
+  /** Members that did not answer a call of the application, and have not been heard since. */
+  readonly #unresponsive = new Set<string>();
+
+  constructor(membership: Membership, rounds: Rounds) {
+    this.#membership = membership;
+    this.#rounds = rounds;
+  }
+
+  statusOf(peer: string): PeerStatus {
+    return this.#status.get(peer) ?? UNKNOWN;
+  }
+
+  /** A member counts as an older version until it restarts. */
+  isLegacy(peer: string): boolean {
+    return this.#legacy.has(peer) && this.#legacy.get(peer) === this.statusOf(peer).origin;
+  }
+
+  /** Whether a member can be expected to answer a call of the application. */
+  isAvailable(peer: string): boolean {
+    return this.#rounds.isReachable(peer) && !this.#unresponsive.has(peer) && !this.isLegacy(peer);
+  }
+
+  heard(peer: string, monoMs: number): void {
+    this.#rounds.arrived(peer, monoMs);
+    this.#unresponsive.delete(peer);
+  }
+
+  unresponsive(peer: string): void {
+    this.#unresponsive.add(peer);
+  }
+
+  legacy(peer: string): void {
+    this.#legacy.set(peer, this.statusOf(peer).origin);
+  }
+
+  /** A sync got no response, or its response was rejected. */
+  failed(peer: string, monoMs: number, isRejected = false): void {
+    this.#rounds.failed(peer, monoMs, isRejected);
+    this.#membership.doubt(peer);
+    this.#membership.left(peer);
+    this.barrier.failed(peer);
+  }
+
+  /** Takes in the result of a request or a response, and syncs again if the peer has more. */
+  synced(peer: string, isResponse: boolean, result: SyncResult, monoMs: number, out: Effects): void {
+    const { followUp, seen, agrees, origin } = result;
+    if (followUp !== 'reject') this.#rounds.heard(peer, monoMs, seen);
+    if (followUp === 'reject' || followUp === 'lost') {
+      if (isResponse) this.failed(peer, monoMs, followUp === 'reject');
+      return;
+    }
+    if (isResponse) {
+      this.#membership.left(peer);
+      this.#rounds.answered(peer, monoMs);
+    }
+    // A response to a request from before the barrier does not count for it.
+    const isStale = isResponse && !this.barrier.answered(peer, followUp === 'rest');
+    if (this.#membership.members.has(peer)) {
+      const before = this.statusOf(peer);
+      this.#status.set(peer, {
+        answeredMonoMs: isResponse ? monoMs : before.answeredMonoMs,
+        agrees: agrees ?? before.agrees,
+        origin: origin ?? before.origin,
+      });
+    }
+    // Even a passive node does this, so that it gets what does not fit into one push.
+    if ((followUp === 'again' || isStale) && this.#rounds.ask(peer, monoMs)) this.sync(peer, out);
+  }
+
+  /** Queues a sync that `rounds` has marked as in flight. */
+  sync(peer: string, out: Effects, reason: Sync['reason'] = 'news'): void {
+    const [url, seen] = [this.#membership.urlOf(peer), this.#rounds.seenBy(peer) ?? null];
+    out.push({ kind: 'queue', input: { kind: 'sync', peer, url, seen, reason } });
+  }
+
+  /** Starts the next barrier, if one is wanted and may start. */
+  startBarrier(monoMs: number, out: Effects): void {
+    if (!this.barrier.mayBegin(monoMs)) return;
+    const rounds = this.#rounds;
+    const reachable = this.#membership.peers.filter((peer) => rounds.isReachable(peer));
+    const away = rounds.peers.filter((peer) => !rounds.isReachable(peer));
+    const areLongGone = away.every((peer) => rounds.goneMs(peer, monoMs) >= LIMITS.recentlyGoneMs);
+    const coverage = away.length === 0 ? 'all' : areLongGone ? 'just gone' : 'reachable';
+    const called = reachable.filter((peer) => rounds.ask(peer, monoMs));
+    this.barrier.begin(monoMs, coverage, reachable, called);
+    for (const peer of called) this.sync(peer, out);
+  }
+
+  /** Forgets nodes that are no longer members. */
+  prune(): void {
+    for (const known of [this.#status, this.#legacy, this.#unresponsive]) {
+      for (const peer of known.keys()) if (!this.#membership.members.has(peer)) known.delete(peer);
+    }
+  }
+}

@@ -1,0 +1,69 @@
+// The bounds of replication and of the runtime. Features add theirs in core/contract/limits.ts.
+// Invariant: every queue, cache and retry loop in these layers is bounded by one of them.
+
+import { assert } from './assert.ts';
+
+export const LIMITS = {
+  /** Cached records. At about 2 KiB each, this is some 16 MiB. */
+  cacheRecords: 8_192,
+  /** For this many cached records, one more is kept by dot to serve peers from memory. */
+  cachePerRecent: 4,
+  /** A commit with more records than this is a bulk transfer, and bypasses the cache. */
+  bulkRecords: 256,
+  /** The same threshold for local records. */
+  fewRecords: 32,
+  /** After a client request, deltas for new nodes stay small for this long. */
+  quietMs: 2000,
+  /** Size of the Bloom filter of stored keys. With a million records, false positives are rare. */
+  writtenFilterBits: 67_108_864,
+  /** Tasks that may wait at once, for a load or for a change. */
+  parkedInputs: 10_000,
+  /** Cache misses of one task. */
+  loadsPerInput: 64,
+  /** After this many misses, a task loads all the records that it has ever missed at once. */
+  loadsApart: 3,
+  /** How often a task reads its rows again because the replica changed in the meantime. */
+  rereads: 8,
+  /** Records in one page of a selection. */
+  selectionPage: 500,
+  /** Pause between two pages of a background job. */
+  jobPauseMs: 100,
+  /** How often waiting tasks are checked for a timeout. */
+  waitCheckMs: 200,
+
+  /** Other nodes in one cluster. */
+  members: 128,
+  /** Removed node IDs that are passed to the host. The rest are still rejected. */
+  removedMembers: 1024,
+  /** New incarnations that one process takes after lost writes. Then it skips numbers instead. */
+  incarnationsPerProcess: 32,
+  /** Characters in a node's URL. */
+  nodeUrlLength: 512,
+  /** Characters in a node's KEM key, and in its certificate. */
+  nodeKeyLength: 4096,
+  /** Failed handshakes with a configured peer before a warning. They take half a minute. */
+  handshakesBeforeWarning: 8,
+  /** Timeout of a sync barrier. */
+  barrierMs: 2_000,
+  /** Minimum time between the starts of two barriers, because any client can trigger one. */
+  barrierPauseMs: 100,
+  /** For this long after a member became unreachable, clients may refer to its last writes. */
+  recentlyGoneMs: 60_000,
+  /** Minimum time before orphaned records are adopted. */
+  adoptAfterMs: 60_000,
+
+  /** How long expired records stay readable. */
+  expiredRetentionMs: 86_400_000,
+  /** The clock must have been past a time for this long before anything is removed by it. */
+  sweepCautionMs: 21_600_000,
+  /** How often expired records and old tombstones are removed. */
+  sweepIntervalMs: 600_000,
+  /** Default lifetime of a tombstone, which is also how long an unresponsive peer is waited for. */
+  tombstoneTtlMs: 604_800_000,
+  /** Default for how far ahead of the wall clock the HLC follows a peer's timestamps. */
+  clockToleranceMs: 604_800_000,
+} as const;
+
+assert(LIMITS.rereads * 4 < LIMITS.loadsPerInput, 'rereading stops before the load limit');
+assert(LIMITS.selectionPage <= LIMITS.cacheRecords / 4, 'a page fits the cache');
+assert(LIMITS.sweepIntervalMs * 4 < LIMITS.sweepCautionMs, 'a wrong clock is noticed');
