@@ -1,9 +1,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { goesAhead } from '../core/contract/effect.ts';
+import type { EffectOf } from '../core/contract/effect.ts';
 import { keyText, type Record } from '../core/crdt/record.ts';
+import { waitsForDisk } from '../core/host/host.ts';
+import { CommitLog } from '../core/runtime/commit-log.ts';
 import type { Checker, Finding } from './check/checker.ts';
 import type { Result } from './check/verdict.ts';
+import { patch } from './mutants/mutant.ts';
 import { planFaults } from './plan/faults.ts';
 import { quiet, resolve } from './plan/options.ts';
 import { type Decision, type Plan, planOf } from './plan/plan.ts';
@@ -153,12 +156,16 @@ test('crashes fall before every effect, around commits, before what is visible, 
 
 test('a build that does not wait for the disk shows what it then loses', () => {
   let early = 0;
-  const build: NonNullable<Setup['build']> = (sound) => ({ ...sound, waitsForDisk: false });
   const order = orderWatch((text) => {
     early++;
     assert.ok(text.length > 0);
   });
-  run(planFor(1), { ...CAST, build, traceSink: order });
+  const undo = patch(CommitLog, 'isClean', () => () => true)();
+  try {
+    run(planFor(1), { ...CAST, traceSink: order });
+  } finally {
+    undo();
+  }
   assert.ok(early > 10, `${early}`);
 });
 
@@ -243,27 +250,37 @@ function lossWatch(): (seen: Observation) => void {
 
 /** Finds effects that became visible too early, and loads that read too late. */
 function orderWatch(tell: (text: string) => void): (seen: Observation) => void {
-  const nodes = new Map<number, { made: number; durable: number; due: Map<object, number> }>();
+  const nodes = new Map<number, { made: Changes[]; durable: number; due: Map<object, number> }>();
   return (seen) => {
     if (!('node' in seen)) return;
     if (seen.kind === 'start') nodes.delete(seen.node);
-    const node = entryOf(nodes, seen.node, () => ({ made: 0, durable: 0, due: new Map() }));
+    const node = entryOf(nodes, seen.node, () => ({ made: [], durable: 0, due: new Map() }));
     if (seen.kind === 'durable') node.durable += seen.changes.length;
-    // What only asks need not wait (core/contract/effect.ts).
-    const isFree = seen.kind === 'visible' && goesAhead(seen.effect);
+    const isFree = seen.kind === 'visible' && !waitsForDisk(seen.effect);
     if (seen.kind === 'visible' && !isFree) {
       COUNTS.visible++;
       const due = node.due.get(seen.effect) ?? Number.POSITIVE_INFINITY;
-      const isLoad = seen.effect.kind === 'load';
-      const isRight = isLoad ? node.durable === due : node.durable >= due;
+      const { effect } = seen;
+      // A load may overtake changes to other keys, and is never overtaken.
+      const overtaken = node.made.slice(node.durable, due);
+      const isRight =
+        effect.kind === 'load'
+          ? node.durable <= due && overtaken.every((changes) => isUnaffected(effect, changes))
+          : node.durable >= due;
       if (!isRight) tell(`${seen.effect.kind} at ${seen.atUs}`);
     }
     if (seen.kind !== 'step') return;
     for (const effect of seen.effects) {
-      if (effect.kind === 'persist') node.made++;
-      else node.due.set(effect, node.made);
+      if (effect.kind === 'persist') node.made.push(effect);
+      else node.due.set(effect, node.made.length);
     }
   };
+}
+
+function isUnaffected(load: EffectOf<'load'>, { records, forget, local = [] }: Changes): boolean {
+  const changed = new Set([...records, ...forget, ...local].map(keyText));
+  const isByKey = load.selections.length + load.ranges.length === 0;
+  return isByKey && !load.keys.some((key) => changed.has(keyText(key)));
 }
 
 function isSame(a: readonly unknown[], b: readonly unknown[]): boolean {

@@ -2,9 +2,9 @@
 // other. Invariant: nothing happens but through its queue. Never here: what a plan contains
 // (plan/plan.ts), how long a run goes on (run.ts), which faults do what (faults.ts).
 
-import type { Effect } from '../core/contract/effect.ts';
 import type { Command, WebRequest } from '../core/contract/input.ts';
 import { type KeyedHash, keyedHash } from '../core/crdt/digest.ts';
+import type { CrlOrder } from '../core/host/ports.ts';
 import { assert } from '../core/lib/assert.ts';
 import { MS, NodeClock, SECOND } from './lib/clock.ts';
 import type { SimCrypto } from './lib/crypto.ts';
@@ -27,6 +27,8 @@ import type { Actor, Internet, OpenRequest, World } from './world/world.ts';
 const SKEW = stream('clock.skew');
 const DRIFT = stream('clock.drift');
 const UPTIME = stream('clock.uptime');
+/** Encoding defeats the caches that nodes share in one process, so only some seeds pay for it. */
+const ENCODES_EVERY = 4;
 /** A supervisor starts a process that ended by itself. */
 const RESTART_US: number = 2 * SECOND;
 
@@ -47,6 +49,7 @@ export class Simulation implements World, Environment {
   readonly crypto: SimCrypto;
   readonly baseUrl: string = BASE_URL;
   readonly digestKey = [1, 2, 3, 4] as const;
+  readonly encodesMessages: boolean;
   readonly hash: KeyedHash;
   readonly nodes: readonly Machine[];
   phase: Phase = 'safety';
@@ -73,6 +76,7 @@ export class Simulation implements World, Environment {
     this.seed = seed;
     this.options = options;
     this.draws = new Draws(seed);
+    this.encodesMessages = seed % ENCODES_EVERY === 1;
     this.#recorder = recorder;
     this.crypto = parts.crypto;
     this.hash = keyedHash(this.digestKey, this.crypto.primitives.sha256);
@@ -220,9 +224,10 @@ export class Simulation implements World, Environment {
     return internet;
   }
 
-  buildCrl({ disk }: Machine, effect: Extract<Effect, { kind: 'build-crl' }>): Uint8Array {
+  buildCrl(node: number, order: CrlOrder): Uint8Array {
+    const { disk } = this.nodes[node]!;
     const found = disk.select({ kind: 'certificate', state: 'revoked', limit: 100_000 });
-    return this.crypto.buildCrl({ ...effect, revoked: found.map(({ id }) => id) });
+    return this.crypto.buildCrl({ ...order, revoked: found.map(({ id }) => id) });
   }
 
   broken(node: number, occasion: string, error: unknown): void {

@@ -19,9 +19,9 @@ test('one file emits the issue effect, and it asks the gate', () => {
   ]);
 });
 
-test('only the driver passes orders to the signer', () => {
+test('only the host passes orders to the signer', () => {
   assert.equal(filesWith(/\.(?:issue|issueLogged)\((?:request|\{)/), [
-    'io/driver/driver.ts',
+    'core/host/host.ts',
     'server/node/engine.ts',
   ]);
 });

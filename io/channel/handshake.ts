@@ -14,6 +14,7 @@ import { canonical, isJson } from '../../core/crdt/canonical.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { equalBytes, fromBase64Url, fromUtf8, toBase64Url, toUtf8 } from '../../core/lib/bytes.ts';
 import type { Json } from '../../core/lib/json.ts';
+import type { Hello } from '../../core/runtime/admission.ts';
 import { readDescriptor } from '../identity/descriptor.ts';
 import { refuse } from './refusal.ts';
 import { bodyHash } from './sealed-messages.ts';
@@ -26,26 +27,18 @@ const VERSION = 2;
 const CHALLENGE_BYTES = 32;
 const MEMBERS = 'challenge,descriptor,known,mac,version';
 
-/** What a node says in an introduction. */
-export interface Said {
-  /** Itself. */
-  readonly descriptor: NodeDescriptor;
-  /** The other, as it knows him; null when it does not, or would only repeat him. */
-  readonly known: NodeDescriptor | null;
-}
-
 /** The body of the request. */
-export function requestIntroduction(key: Uint8Array, own: Said): Uint8Array {
+export function requestIntroduction(key: Uint8Array, own: Hello): Uint8Array {
   return bodyOf(key, 'request', own, toBase64Url(randomBytes(CHALLENGE_BYTES)));
 }
 
 /** What the caller says. Refuses with `identity`. */
-export function readIntroduction(key: Uint8Array, request: Uint8Array): Said {
+export function readIntroduction(key: Uint8Array, request: Uint8Array): Hello {
   return read(key, 'request', request);
 }
 
 /** The body of the answer to a request that was read. */
-export function answerIntroduction(key: Uint8Array, own: Said, request: Uint8Array): Uint8Array {
+export function answerIntroduction(key: Uint8Array, own: Hello, request: Uint8Array): Uint8Array {
   // The hash of the request covers the caller's challenge.
   return bodyOf(key, 'answer', own, bodyHash(request));
 }
@@ -55,7 +48,7 @@ export function concludeIntroduction(
   key: Uint8Array,
   request: Uint8Array,
   answer: Uint8Array,
-): Said {
+): Hello {
   const { challenge, ...said } = read(key, 'answer', answer);
   if (challenge !== bodyHash(request)) refuse('unbound');
   return said;
@@ -63,8 +56,8 @@ export function concludeIntroduction(
 
 type Direction = 'request' | 'answer';
 
-function bodyOf(key: Uint8Array, direction: Direction, said: Said, challenge: string): Uint8Array {
-  const { descriptor, known } = said as unknown as { readonly [member in keyof Said]: Json };
+function bodyOf(key: Uint8Array, direction: Direction, said: Hello, challenge: string): Uint8Array {
+  const { descriptor, known } = said as unknown as { readonly [member in keyof Hello]: Json };
   const mac = toBase64Url(macOf(key, direction, challenge, descriptor, known));
   return toUtf8(JSON.stringify({ version: VERSION, challenge, descriptor, known, mac }));
 }
@@ -73,7 +66,7 @@ function read(
   key: Uint8Array,
   direction: Direction,
   body: Uint8Array,
-): Said & { readonly challenge: string } {
+): Hello & { readonly challenge: string } {
   const json = parse(body);
   if (Object.keys(json).sort().join() !== MEMBERS)
     refuse('identity', `expected the members ${MEMBERS}`);

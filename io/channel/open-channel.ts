@@ -7,6 +7,7 @@ import { randomBytes } from 'node:crypto';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
 import type { Json } from '../../core/lib/json.ts';
+import { Admission, type Hello } from '../../core/runtime/admission.ts';
 import { clusterKey } from '../identity/cluster-key.ts';
 import { readDescriptor } from '../identity/descriptor.ts';
 import { NODE_ID } from '../identity/node-id.ts';
@@ -70,24 +71,22 @@ class ThreadedChannel implements Channel {
   readonly #identityKey: Uint8Array;
   readonly #thread: SealingThread;
   readonly #fast: FastChannel;
-  #members: ReadonlyMap<string, NodeDescriptor> = new Map();
-  #removed: ReadonlySet<string> = new Set();
-  #farewells: ReadonlySet<string> = new Set();
+  readonly #admission: Admission;
   /** Boots that peers' refusals have named since the last sealed message; not proven. */
   readonly #heardBoots = new Map<string, string>();
   readonly #sentAsks = new WeakSet<Sent>();
   readonly #askedOf = new WeakMap<Asked, { readonly hash: string; readonly boot: string }>();
   readonly #dueFast = new WeakMap<Sent | FastAsked, Pending>();
-  /** Under way, with where they go and what this node said of itself. */
-  readonly #introductions = new WeakMap<Introduction, readonly [string, NodeDescriptor]>();
-  /** URLs at which a node has introduced itself by keys of long ago. */
-  readonly #outdatedAt = new Map<string, string>();
-  readonly #outdated: (later: NodeDescriptor) => void;
+  /** Handshakes in progress, with their URL and what this node sent. */
+  readonly #introductions = new WeakMap<Introduction, readonly [string, Hello]>();
   readonly #counts = { sealed: 0, opened: 0, bytesOut: 0, bytesIn: 0 };
   readonly #refused: { [name in RefusalName]: number };
 
   constructor({ keys, clusterSecret, boot, nowMs, limits, died, outdated }: ChannelOptions) {
-    this.#outdated = outdated ?? (() => {});
+    this.#admission = new Admission({
+      descriptor: () => this.#descriptor,
+      outdated: (later) => outdated?.(later),
+    });
     this.#descriptor = keys.descriptor;
     this.node = keys.descriptor.node;
     this.boot = boot ?? toBase64Url(randomBytes(BOOT_BYTES));
@@ -112,17 +111,16 @@ class ThreadedChannel implements Channel {
     farewells: readonly string[] = [],
   ): readonly Forged[] {
     const forged: Forged[] = [];
-    const genuine = new Map<string, NodeDescriptor>();
+    const authentic: NodeDescriptor[] = [];
     for (const descriptor of members) {
       const { node, certificate } = descriptor;
-      const isKnown = this.#members.get(node)?.certificate === certificate;
-      const read = isKnown ? this.#members.get(node)! : readDescriptor(descriptor);
+      const known = this.#admission.members.get(node);
+      const read = known?.certificate === certificate ? known : readDescriptor(descriptor);
       if ('fault' in read) forged.push({ node, fault: read.fault });
-      else if (!removed.includes(node) && node !== this.node) genuine.set(node, read);
+      else authentic.push(read);
     }
-    this.#members = genuine;
-    this.#removed = new Set(removed);
-    this.#farewells = new Set(farewells);
+    this.#admission.setMembers(authentic, removed, farewells);
+    const genuine = this.#admission.members;
     this.#fast.members(genuine.values(), removed, this.#nowMs());
     for (const node of this.#heardBoots.keys()) {
       if (!genuine.has(node)) this.#heardBoots.delete(node);
@@ -143,7 +141,7 @@ class ThreadedChannel implements Channel {
 
   openAsk(header: string | undefined, body: Uint8Array): Promise<Asked> {
     return this.#counted(async () => {
-      const from = this.#callerOf(header);
+      const from = this.#senderOf(header, 'request');
       const hash = bodyHash(body);
       const { content, boot } = await this.#open('ask', from, '', body);
       const { ask, push } = membersOf(content, ['ask', 'push']);
@@ -164,7 +162,7 @@ class ThreadedChannel implements Channel {
 
   openAnswer(sent: Sent, header: string | undefined, body: Uint8Array): Promise<Json> {
     return this.#counted(async () => {
-      const from = this.#senderOf(header);
+      const from = this.#senderOf(header, 'response');
       if (from !== sent.peer || !this.#sentAsks.has(sent)) refuse('unbound', `from ${from}`);
       const { content } = await this.#open('answer', from, bodyHash(sent.body), body);
       if (!this.#sentAsks.delete(sent)) refuse('unbound', 'it was already answered');
@@ -174,7 +172,7 @@ class ThreadedChannel implements Channel {
 
   heardBoot(peer: string, boot: string | undefined): boolean {
     const isNews = boot !== undefined && BOOT.test(boot) && boot !== this.#bootOf(peer);
-    if (!isNews || !this.#members.has(peer)) return false;
+    if (!isNews || !this.#admission.members.has(peer)) return false;
     this.#heardBoots.set(peer, boot);
     this.#fast.doubt(peer);
     return true;
@@ -182,7 +180,7 @@ class ThreadedChannel implements Channel {
 
   sealFast(peer: string, call: FastCall): Promise<Sent> {
     return this.#counted(async () => {
-      const isMember = this.#members.has(peer) && !this.#farewells.has(peer);
+      const isMember = this.#admission.rejection(peer, 'request') === undefined;
       if (!isMember || !this.#fast.hasKeyOf(peer)) refuse('no-fast-key', peer);
       const { body, due } = this.#fast.seal(peer, await this.#pack(contentOf(call)), this.#nowMs());
       this.#sealed(body, FAST_BYTES);
@@ -194,7 +192,7 @@ class ThreadedChannel implements Channel {
 
   openFast(header: string | undefined, body: Uint8Array): Promise<FastAsked> {
     return this.#counted(async () => {
-      const from = this.#callerOf(header);
+      const from = this.#senderOf(header, 'request');
       requireSize(body, FAST_BYTES);
       const { content, due } = this.#fast.open(from, body, this.#nowMs());
       const asked = { from, call: readFastCall(await this.#unpack(content)) };
@@ -213,7 +211,7 @@ class ThreadedChannel implements Channel {
 
   openFastAnswer(sent: Sent, header: string | undefined, body: Uint8Array): Promise<Content> {
     return this.#counted(async () => {
-      const from = this.#senderOf(header);
+      const from = this.#senderOf(header, 'response');
       if (from !== sent.peer) refuse('unbound', `from ${from}`);
       requireSize(body, FAST_BYTES);
       const due = this.#dueFast.get(sent) ?? refuse('unbound', 'it was already answered');
@@ -226,20 +224,18 @@ class ThreadedChannel implements Channel {
   }
 
   introduce(url: string): Introduction {
-    const own = { descriptor: this.#descriptor, known: this.#memberAt(url) ?? null };
+    const own = this.#admission.hello(url);
     const introduction = { body: requestIntroduction(this.#identityKey, own) };
-    this.#introductions.set(introduction, [url, this.#descriptor]);
+    this.#introductions.set(introduction, [url, own]);
     return introduction;
   }
 
   answerIntroduction(body: Uint8Array): AnsweredIntroduction {
     return this.#countedNow(() => {
-      const { descriptor, known } = readIntroduction(this.#identityKey, body);
-      this.#hearOfSelf(descriptor, known);
-      const later = this.#laterOf(descriptor);
-      const own = { descriptor: this.#descriptor, known: later ?? null };
+      const theirs = readIntroduction(this.#identityKey, body);
+      const own = this.#admission.answer(theirs);
       const answer = answerIntroduction(this.#identityKey, own, body);
-      return { descriptor, isOutdated: later !== undefined, body: answer };
+      return { descriptor: theirs.descriptor, isOutdated: own.known !== null, body: answer };
     });
   }
 
@@ -249,15 +245,8 @@ class ThreadedChannel implements Channel {
         this.#introductions.get(introduction) ?? refuse('unbound', 'it was already answered');
       const said = concludeIntroduction(this.#identityKey, introduction.body, body);
       this.#introductions.delete(introduction);
-      const { descriptor, known } = said;
-      const { node } = descriptor;
-      this.#hearOfSelf(descriptor, known);
-      this.#outdatedAt.delete(url);
-      // It has found itself, and may have got another key since it asked.
-      const isSelf = node === own.node && descriptor.madeMs >= own.madeMs;
-      if (isSelf || this.#laterOf(descriptor) === undefined) return descriptor;
-      this.#outdatedAt.set(url, node);
-      return refuse('identity', `node ${node} has sent a newer descriptor`);
+      if (this.#admission.conclude(url, own, said)) return said.descriptor;
+      return refuse('identity', `node ${said.descriptor.node} has sent a newer descriptor`);
     });
   }
 
@@ -298,7 +287,7 @@ class ThreadedChannel implements Channel {
     const task = ['open', { kind, from, inAnswerTo }, body, this.#nowMs()] as const;
     const { content, ...handed } = (await this.#thread.run(task)) as Incoming;
     // It may have been removed while the thread was at work.
-    if (!this.#members.has(from)) refuse('sender', from);
+    if (!this.#admission.members.has(from)) refuse('sender', from);
     this.#fast.hear(from, handed);
     this.#heardBoots.delete(from);
     const json = parseContent(content);
@@ -306,34 +295,11 @@ class ThreadedChannel implements Channel {
     return { content: json, boot: handed.boot };
   }
 
-  #callerOf(header: string | undefined): string {
-    const from = this.#senderOf(header);
-    return this.#farewells.has(from) ? refuse('removed', from) : from;
-  }
-
-  #senderOf(header: string | undefined): string {
+  #senderOf(header: string | undefined, what: 'request' | 'response'): string {
     if (header === undefined || !NODE_ID.test(header)) return refuse('header', header);
-    if (this.#removed.has(header)) refuse('removed', header);
-    if (!this.#members.has(header)) refuse('sender', header);
+    const rejection = this.#admission.rejection(header, what);
+    if (rejection !== undefined) refuse(rejection === 'removed' ? 'removed' : 'sender', header);
     return header;
-  }
-
-  /** What the node of a descriptor has said later: that is never taken back by an older word of it. */
-  #laterOf({ node, madeMs }: NodeDescriptor): NodeDescriptor | undefined {
-    const known = node === this.node ? this.#descriptor : this.#members.get(node);
-    return known !== undefined && known.madeMs > madeMs ? known : undefined;
-  }
-
-  /** Who may be at a URL: the member that was found there, or says that it is. */
-  #memberAt(url: string): NodeDescriptor | undefined {
-    const found = this.#members.get(this.#outdatedAt.get(url) ?? '');
-    return found ?? [...this.#members.values()].find((member) => member.url === url);
-  }
-
-  /** This node as somebody else knows it, by its own words. A copy of it has nothing to tell. */
-  #hearOfSelf({ node }: NodeDescriptor, known: NodeDescriptor | null): void {
-    if (node === this.node || known?.node !== this.node) return;
-    if (known.madeMs > this.#descriptor.madeMs) this.#outdated(known);
   }
 
   #bootOf(peer: string): string {

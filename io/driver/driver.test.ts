@@ -127,7 +127,7 @@ test('votes that are not beside the key are told to nobody, and everything else 
   });
   const told: unknown[] = [];
   const ask = (): void => {
-    void driver.pollAsked('other', 'question').then(
+    void driver.serve({ kind: 'poll-asked', from: 'other', question: 'question' }).then(
       (answer) => told.push(answer),
       () => {},
     );

@@ -3,7 +3,7 @@
 // destroyed when the attempt ends, however it ends.
 
 import type { ValidationFailure } from '../../core/contract/validation.ts';
-import { InFlight } from '../in-flight.ts';
+import { InFlight } from '../../core/lib/in-flight.ts';
 import { failed, type ProbeFailure } from './failure.ts';
 
 export interface Destroyable {

@@ -5,9 +5,9 @@
 import { chmodSync, lstatSync, unlinkSync } from 'node:fs';
 import type { Server, ServerResponse } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
+import { InFlight } from '../../core/lib/in-flight.ts';
 import { ownValue } from '../../core/lib/json.ts';
 import { type ListenAddress, parseListenAddress } from '../../io/config/setting/address.ts';
-import { InFlight } from '../../io/in-flight.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 
 const FIXES: { readonly [code: string]: string } = {

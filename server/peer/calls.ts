@@ -24,7 +24,7 @@ import {
   refuse,
   SENDER_REJECTED,
 } from '../../io/channel/refusal.ts';
-import type { PeerPort } from '../../io/driver/peer-port.ts';
+import type { PeerPort } from '../../io/driver/driver.ts';
 import type { Metrics } from '../../io/metrics.ts';
 import { ClockSkew } from './clock-skew.ts';
 import { OTHER_CA, OTHER_NODE, OWN_URL, Unmet } from './contact-errors.ts';

@@ -19,8 +19,7 @@ import { outcomeContent } from '../../io/channel/fast-call.ts';
 import { answerEnquiry, requireEnquiry } from '../../io/channel/join-config.ts';
 import { ChannelRefusal, REFUSALS } from '../../io/channel/refusal.ts';
 import type { SharedSettings } from '../../io/config/shared.ts';
-import type { Driver } from '../../io/driver/driver.ts';
-import { ExchangeFault } from '../../io/driver/exchanges.ts';
+import { type Driver, ExchangeFault } from '../../io/driver/driver.ts';
 import type { Metrics } from '../../io/metrics.ts';
 import type { Calls } from './calls.ts';
 import type { Intake } from './intake.ts';
@@ -32,10 +31,7 @@ const TEXT = 'text/plain; charset=utf-8';
 /** What a running node gives its peers to call. */
 export interface PeerSide {
   readonly channel: Channel;
-  readonly driver: Pick<
-    Driver,
-    'asked' | 'request' | 'redeemAsked' | 'pollAsked' | 'introduced' | 'administer'
-  >;
+  readonly driver: Pick<Driver, 'serve' | 'request' | 'submit' | 'administer'>;
   readonly calls: Pick<Calls, 'met' | 'fault'>;
   /** The node is about to stop. */
   readonly isLeaving: boolean;
@@ -69,7 +65,8 @@ type Endpoint = (side: PeerSide, caller: Caller, body: Uint8Array) => Promise<Ui
 const ENDPOINTS = {
   sync: async ({ channel, driver }, { node }, body) => {
     const asked = await channel.openAsk(node, body);
-    const page = await driver.asked(asked.from, asked.ask, asked.push);
+    const { from, ask, push } = asked;
+    const page = await driver.serve({ kind: 'sync-request', from, ask, push });
     return await channel.sealAnswer(asked, page);
   },
   fast: async (side, caller, body) => {
@@ -81,7 +78,7 @@ const ENDPOINTS = {
     const { descriptor, isOutdated, body: answer } = channel.answerIntroduction(body);
     if (descriptor.node !== channel.node && !isOutdated) {
       calls.met(descriptor.node, boot);
-      driver.introduced(descriptor);
+      driver.submit({ kind: 'handshake', url: null, descriptor });
     }
     return answer;
   },
@@ -103,11 +100,11 @@ async function answerFast(
   const { driver } = side;
   switch (call.kind) {
     case 'sync':
-      return { json: await driver.asked(from, call.ask, call.push) };
+      return { json: await driver.serve({ ...call, kind: 'sync-request', from }) };
     case 'redeem':
-      return { json: await driver.redeemAsked(from, call.nonces, call.ask) };
+      return { json: await driver.serve({ ...call, kind: 'redeem-asked', from }) };
     case 'poll':
-      return { json: await driver.pollAsked(from, call.question) };
+      return { json: await driver.serve({ ...call, kind: 'poll-asked', from }) };
     case 'relay':
       return outcomeContent(await answerRequest(side, caller, from, call));
   }

@@ -4,7 +4,6 @@
 // Invariant: a probe succeeds only if the right answer was published at the moment it got there.
 // Never here: who publishes what (clients), what a result does (core).
 
-import type { IssueResult } from '../../core/contract/issuance.ts';
 import {
   type AttemptedType,
   type ChallengeType,
@@ -58,7 +57,7 @@ const FAILURES: { readonly [T in AttemptedType]: readonly [ValidationFailure, st
 };
 
 /** What may come of asking about CAA, or of signing, when not all is well, and after how long. */
-const PERMITS: readonly (readonly [afterUs: number, refusal?: IssueResult])[] = [
+const PERMITS: readonly (readonly [afterUs: number, refusal?: ValidationResult])[] = [
   [TRAVEL_US, { ok: false, problem: 'caa', detail: 'the records allow another CA only' }],
   [PATIENCE_US, { ok: false, problem: 'dns', detail: 'no answer within ten seconds' }],
   [TRAVEL_US, { ok: false, problem: 'serverInternal', detail: 'the key of the CA is away' }],
@@ -129,7 +128,7 @@ export class SimulatedInternet implements Internet {
     });
   }
 
-  permit(node: number, order: string, answer: (refusal?: IssueResult) => void): void {
+  permit(node: number, order: string, answer: (refusal?: ValidationResult) => void): void {
     const { draws, options, nowUs } = this.#world;
     const which = stream(order);
     if (this.#isHealed || !draws.chance(options.serverFailPpm, PERMIT, which, nowUs)) {

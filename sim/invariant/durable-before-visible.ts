@@ -93,9 +93,9 @@ function noteCertificates(
   }
 }
 
-const SHOWN: ReadonlySet<string> = new Set([
+const SHOWN: ReadonlySet<string> = new Set<Effect['kind']>([
   'respond',
-  'ask',
+  'send-sync',
   'reply',
   'poll',
   'build-crl',
@@ -104,6 +104,7 @@ const SHOWN: ReadonlySet<string> = new Set([
 ]);
 
 function isShown(effect: Effect): boolean {
+  if (effect.kind === 'validate') return effect.request.type === 'email-reply-00';
   return SHOWN.has(effect.kind) && !goesAhead(effect);
 }
 

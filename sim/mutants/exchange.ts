@@ -180,9 +180,9 @@ function inflated(vector: Json): Json {
   return vectorToJson(new Map([...meant(vector)].map(([origin, seq]) => [origin, seq + 1])));
 }
 
-/** With everything that a disk has seen. */
+/** Adds all that a disk has seen. A diff that was decoded from the wire counts as empty. */
 function joined(vector: Json, disk: DiskView): Json {
-  return vectorToJson(joinVectors(meant(vector), vectorOfDisk(disk)));
+  return vectorToJson(joinVectors(meantBy(vector) ?? new Map(), vectorOfDisk(disk)));
 }
 
 /** A vector, also where it is said as the differences from another one. */

@@ -239,14 +239,16 @@ function unrevoked(record: Record): Record {
 }
 
 function listsShort(sound: Parameters<Damage>[0]): ReturnType<Damage> {
+  const machines: Machine[] = [];
   let isWatched = false;
   return {
     ...sound,
     createNode: (machine, env) => {
+      machines[machine.index] = machine;
       if (!isWatched) {
         isWatched = true;
         const build = env.buildCrl.bind(env);
-        env.buildCrl = (builder, effect) => shortened(build(builder, effect), builder);
+        env.buildCrl = (node, order) => shortened(build(node, order), machines[node]!);
       }
       return sound.createNode(machine, env);
     },

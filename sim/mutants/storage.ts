@@ -2,16 +2,19 @@
 // a read brings back. Invariant and never here: see mutant.ts.
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
+import { CommitLog } from '../../core/runtime/commit-log.ts';
 import type { Environment } from '../world/environment.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Changes, DiskView } from '../world/observation.ts';
 import {
+  AS_IT_IS,
   type Damage,
   everyNth,
   type Mutant,
   onCommit,
   onEffect,
   onStep,
+  patch,
   type Step,
 } from './mutant.ts';
 
@@ -20,10 +23,11 @@ const CRASHES = { crashesPerHour: 600, faultSecs: 1 } as const;
 export const STORAGE: readonly Mutant[] = [
   {
     name: 'answers leave before they are durable',
-    what: 'the effect log does not wait for commits',
+    what: 'the executor does not wait for commits',
     catchers: ['durable-before-visible'],
     seeds: 1,
-    build: (sound) => ({ ...sound, waitsForDisk: false }),
+    build: AS_IT_IS,
+    patches: [patch(CommitLog, 'isClean', () => () => true)],
   },
   {
     name: 'an fsync is dropped',

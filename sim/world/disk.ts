@@ -1,7 +1,7 @@
 // What one node has durable: records with the indexes a database would have, and small metadata.
 // Commits arrive here whole and only once they are durable; what was not, is not here.
 // Invariant: a disk changes in `apply` only; records are shared, never copied, never changed.
-// Never here: time, failures (machine.ts), what records mean.
+// Never here: time, failures (storage.ts), what records mean.
 
 import type { Effect, RangeQuery } from '../../core/contract/effect.ts';
 import type { Loaded } from '../../core/contract/input.ts';

@@ -2,8 +2,8 @@
 // build that a test may exchange to prove that a defect is found.
 // Invariant: nothing here decides anything.
 
-import type { Effect } from '../../core/contract/effect.ts';
 import type { IssueAnswer, IssueRequest } from '../../core/contract/issuance.ts';
+import type { CrlOrder } from '../../core/host/ports.ts';
 import type { Node } from '../../core/node.ts';
 import type { Draws } from '../lib/prng.ts';
 import type { Queue } from '../lib/queue.ts';
@@ -20,6 +20,8 @@ export interface Environment {
   readonly network: Network;
   readonly build: Build;
   readonly digestKey: readonly [number, number, number, number];
+  /** Whether messages between nodes pass through JSON in this run. The trace is the same. */
+  readonly encodesMessages: boolean;
   /** Names and indexes of machines, as peers know each other. */
   nodeName(index: number): string;
   nodeIndex(name: string): number;
@@ -30,7 +32,7 @@ export interface Environment {
   internet(): Internet;
   observe(observation: Observation): void;
   mark(name: string, node: number): void;
-  buildCrl(machine: Machine, effect: Extract<Effect, { kind: 'build-crl' }>): Uint8Array;
+  buildCrl(node: number, order: CrlOrder): Uint8Array;
   /** The core threw: a bug of its own. */
   broken(node: number, occasion: string, error: unknown): void;
   /** A process has ended; somebody starts it after `downUs`, or 0: when they come to it. */
@@ -42,6 +44,4 @@ export interface Build {
   /** A node on what the machine's disk holds. */
   createNode(machine: Machine, env: Environment): Node;
   issue(request: IssueRequest, node: number): IssueAnswer;
-  /** Whether effects become visible only once the changes before them are durable. */
-  readonly waitsForDisk: boolean;
 }

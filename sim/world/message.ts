@@ -1,96 +1,67 @@
-// What travels over the simulated network. Endpoints: node 3 is 3, client 3 is CLIENTS + 3.
-// Invariant: plain data; `id` counts every message of a run.
+// The messages of the simulated network. Node 3 is endpoint 3, and client 3 is CLIENTS + 3.
+// Invariant: messages are plain data, and `id` numbers every message of a run.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { Command, WebRequest } from '../../core/contract/input.ts';
-import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { Json } from '../../core/lib/json.ts';
+import type { Hello } from '../../core/runtime/admission.ts';
 import type { Endpoint } from '../plan/plan.ts';
 
-interface Introduction {
+/** Identifies a call between nodes by the caller's exchange number and process. */
+interface Call {
   readonly exchange: number;
   readonly boot: number;
-  readonly descriptor: NodeDescriptor;
-  /** When the latest key of the other was made that this node knows of, Unix ms. */
-  readonly knownMs: number;
 }
 
-export type Content =
-  /** A gossip exchange, named by the asker; `boot` tells exchanges of two processes apart. */
-  | {
+interface Sealed extends Call {
+  /** The sender's wall clock. */
+  readonly issuedMs: number;
+}
+
+export type PeerContent =
+  /** A sync request. `sealedTo` is the receiver's KEM key as the sender knows it. */
+  | (Sealed & {
       readonly kind: 'ask';
-      readonly exchange: number;
-      readonly boot: number;
       readonly ask: Json;
       readonly push: Json | null;
-      /** By the clock of the sender, as sealed messages say it. */
-      readonly issuedMs: number;
-      /** The KEM key that the sender knows the receiver by. */
       readonly sealedTo: string;
-    }
-  | {
-      readonly kind: 'page';
-      readonly exchange: number;
-      readonly boot: number;
-      readonly page: Json;
-      readonly issuedMs: number;
-      /** As above; a redemption is answered with a key that both got from sealed messages. */
-      readonly sealedTo: string | null;
-    }
-  /** A node wants a nonce of another spent; it is answered by a page. */
-  | {
-      readonly kind: 'redeem';
-      readonly exchange: number;
-      readonly boot: number;
-      readonly nonce: string;
-      readonly ask: Json;
-      readonly issuedMs: number;
-    }
-  /** A node asks about the issuance log; it is answered by a page, or with what it is told apart by. */
-  | {
-      readonly kind: 'poll';
-      /** Only this node has the key for it. */
-      readonly peer: string;
-      readonly exchange: number;
-      readonly boot: number;
-      readonly question: Json;
-      readonly issuedMs: number;
-    }
-  /** The node is too old to understand. */
-  | { readonly kind: 'misunderstood'; readonly exchange: number; readonly boot: number }
-  /** A node hands a client's request on. */
-  | {
+    })
+  /** The response to an `ask`, or to a `redeem` or `poll`, which use no KEM key. */
+  | (Sealed & { readonly kind: 'page'; readonly page: Json; readonly sealedTo: string | null })
+  /** Asks the issuer of a nonce to spend it. */
+  | (Sealed & { readonly kind: 'redeem'; readonly nonce: string; readonly ask: Json })
+  /** A Paxos request for the issuance log. Only `peer` has the key to open it. */
+  | (Sealed & { readonly kind: 'poll'; readonly peer: string; readonly question: Json })
+  /** A forwarded client request. Only the process `toBoot` has the key to open it. */
+  | (Sealed & {
       readonly kind: 'relay';
-      readonly exchange: number;
-      readonly boot: number;
-      /** The process whose key it goes under: no later one opens it. */
       readonly toBoot: number;
       readonly web: WebRequest;
       readonly isSpent: boolean;
-      readonly issuedMs: number;
-    }
-  | {
-      readonly kind: 'relayed';
-      readonly exchange: number;
-      readonly boot: number;
-      readonly answer: WebResponse | 'not understood';
-      readonly issuedMs: number;
-    }
-  /** A node introduces itself, and is answered in kind. */
-  | ({ readonly kind: 'introduce' } & Introduction)
-  | ({ readonly kind: 'introduction' } & Introduction)
-  /** Nobody listens there. */
-  | { readonly kind: 'unreachable'; readonly exchange: number; readonly boot: number }
+    })
+  | (Sealed & { readonly kind: 'relayed'; readonly answer: WebResponse | 'not understood' })
+  /** A handshake and its response. */
+  | (Call & { readonly kind: 'introduce'; readonly hello: Hello })
+  | (Call & { readonly kind: 'introduction'; readonly hello: Hello })
+  /** The receiver is a legacy peer that does not support the message. */
+  | (Call & { readonly kind: 'misunderstood' })
+  /** The connection was refused, or the message was rejected. */
+  | (Call & { readonly kind: 'unreachable' });
+
+export type Content =
+  | PeerContent
   | { readonly kind: 'request'; readonly call: number; readonly web: WebRequest }
-  /** An operator at the admin listener. */
+  /** An operator's command to the admin listener. */
   | { readonly kind: 'command'; readonly call: number; readonly command: Command }
-  /** An operator wants the node to have a new KEM key: more than its core can do. */
+  /** An operator asks for a new KEM key, which takes more than the core. */
   | { readonly kind: 'rotate'; readonly call: number }
   /** The client has closed the connection. */
   | { readonly kind: 'hangup'; readonly call: number }
   | { readonly kind: 'response'; readonly call: number; readonly response: WebResponse }
-  /** The node died, or is not there. */
+  /** The process died, or was not running. */
   | { readonly kind: 'reset'; readonly call: number; readonly refused: boolean };
+
+export type ContentOf<K extends Content['kind']> = Extract<Content, { kind: K }>;
 
 export interface Message {
   readonly id: number;
@@ -99,7 +70,23 @@ export interface Message {
   readonly content: Content;
 }
 
-/** What the host of a process that is not there answers; undefined: nothing. */
+/**
+ * A message after a round trip through JSON, the format of the real channel. It shares no object
+ * with the sender, and has lost whatever JSON cannot carry. The exceptions are a client's request,
+ * which checkers recognize by identity, and the body of a forwarded response, which may be binary.
+ */
+export function overTheWire(content: PeerContent): PeerContent {
+  if (content.kind === 'relay') return content;
+  if (content.kind !== 'relayed' || content.answer === 'not understood') return copyOf(content);
+  const { body, ...rest } = content.answer;
+  return { ...content, answer: { ...copyOf(rest), body: body.slice() } };
+}
+
+function copyOf<T>(value: T): T {
+  return JSON.parse(JSON.stringify(value));
+}
+
+/** What a machine answers while its process is down, if anything. */
 export function refusalOf(content: Content): Content | undefined {
   switch (content.kind) {
     case 'request':

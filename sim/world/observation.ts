@@ -12,8 +12,10 @@
 import type { Effect, RangeQuery, WebResponse } from '../../core/contract/effect.ts';
 import type { Input, WebRequest } from '../../core/contract/input.ts';
 import type { Selection } from '../../core/crdt/columns.ts';
-import type { Record, RecordKey } from '../../core/crdt/record.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import type { Now } from '../../core/lib/time.ts';
+import type { Changes } from '../../core/runtime/commit-log.ts';
+import type { Boundary } from '../../core/runtime/executor.ts';
 import type { Decision } from '../plan/plan.ts';
 import type { Message } from './message.ts';
 
@@ -30,27 +32,10 @@ export interface DiskView {
   range(query: RangeQuery): readonly Record[];
 }
 
-/** Changes of one persist effect. */
-export interface Changes {
-  readonly records: readonly Record[];
-  readonly forget: readonly RecordKey[];
-  readonly metadata: ReadonlyMap<string, string | null>;
-  /** Records that a node keeps for itself. */
-  readonly local?: readonly Record[];
-  /** What the file beside the log's key says from then on. */
-  readonly sidecar?: string | undefined;
-}
+export type { Changes };
 
-/** Everything between two faults that stop a process: where it was when it died. */
-export type CrashPoint =
-  /** Between events, or before effect `index` of a step; `next` is that effect's kind. */
-  | { readonly at: 'idle' }
-  | { readonly at: 'effect'; readonly index: number; readonly next: string }
-  /** Before a commit is handed to the disk; after it became durable, before anybody knows. */
-  | { readonly at: 'commit' }
-  | { readonly at: 'durable' }
-  /** After the commit, before this effect becomes visible. */
-  | { readonly at: 'visible'; readonly next: string };
+/** Where a process was when it crashed. `idle`: between two events. */
+export type CrashPoint = Boundary | { readonly at: 'idle' };
 
 /** What came of a call: an answer, or a connection that was refused or broke. */
 export type Reply =

@@ -1,352 +1,210 @@
-// The gossip exchanges of one simulated process: an ask goes out and comes back as a page, as
-// silence that a timeout ends, or as a refusal; asks of others are answered.
-// Invariant: every ask of the node ends once, with `told` or `unreachable`.
+// The peer transport of one simulated process, in place of server/peer and io/channel. It turns
+// calls into network messages, and models what sealing adds: KEM keys, per-process keys and clock
+// checks. Admission, timeouts and the inputs that result are the product's own code.
 
-import type { Effect, WebResponse } from '../../core/contract/effect.ts';
-import type { Input, Unanswered } from '../../core/contract/input.ts';
+import type { EffectOf } from '../../core/contract/effect.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
-import type { Json } from '../../core/lib/json.ts';
-import type { Timer } from '../lib/queue.ts';
+import type { Host } from '../../core/host/host.ts';
+import type { CallOutcome, PeerCall, PeerRequest } from '../../core/host/peer-calls.ts';
+import { Admission, type Hello, type LocalNode } from '../../core/runtime/admission.ts';
+import { Exchanges, type StartTimer } from '../../core/runtime/exchanges.ts';
 import type { Endpoint } from '../plan/plan.ts';
-import { Admission } from './admission.ts';
 import type { Connections } from './connections.ts';
 import type { Environment } from './environment.ts';
-import type { Content } from './message.ts';
+import type { Content, ContentOf, PeerContent } from './message.ts';
 import { type NodeKeys, opens } from './node-keys.ts';
 
-/** The process that talks. */
-export interface Talker {
-  readonly descriptor: NodeDescriptor;
-  readonly keys: NodeKeys;
-  /** Its wall clock, Unix ms. */
-  wallMs(): number;
-  submit(input: Input): void;
-  /** Somebody knows a key of this node that was made at this time, later than its own. */
-  outdated(knownMs: number): void;
-  whenAwake(boot: number, action: () => void): void;
-}
-
-/** What an ask of somebody else is to be answered with. */
-interface Owed {
-  readonly kind: 'ask' | 'redeem' | 'poll';
-  readonly to: Endpoint;
-  readonly exchange: number;
+/** The process that the transport belongs to. */
+export interface Owner extends LocalNode {
+  readonly index: number;
   readonly boot: number;
+  readonly host: Host;
+  readonly connections: Connections;
+  readonly startTimer: StartTimer;
+  keys(): NodeKeys;
+  wallMs(): number;
 }
 
-/** Asks of others that may wait for their answer; the oldest is forgotten. */
-const MAX_OWED = 1000;
-/** What is handed on is given up sooner than an exchange. */
-const RELAY_MS = 5000;
-const MS = 1000;
+/** Relays and polls time out sooner than other calls. */
+const SHORT_TIMEOUT_MS = 5000;
 const URL_PREFIX = 'http://';
+const LOST = { why: 'lost', reason: 'no answer' } as const;
 
 export class Peers {
   readonly #env: Environment;
-  readonly #index: number;
-  readonly #boot: number;
-  readonly #talker: Talker;
-  readonly #connections: Connections;
-  /** What is under way, with what the core hears when nothing comes of it. */
-  readonly #asked = new Map<number, { readonly failure: Input; readonly timer: Timer }>();
-  readonly #owed = new Map<number, Owed>();
-  /** Requests that others have handed on: each is taken once, however often it arrives. */
-  readonly #taken = new Set<string>();
-  readonly #door = new Admission();
-  #exchanges = 0;
-  #asks = 0;
+  readonly #owner: Owner;
+  readonly #admission: Admission;
+  /** Outgoing calls. A handshake ends with the peer's hello. */
+  readonly #calls: Exchanges<CallOutcome | Hello>;
+  /** Forwarded requests that were accepted. Duplicates are dropped, as by the replay guard. */
+  readonly #relays = new Set<string>();
 
-  constructor(
-    env: Environment,
-    index: number,
-    boot: number,
-    talker: Talker,
-    connections: Connections,
-  ) {
+  constructor(env: Environment, owner: Owner) {
     this.#env = env;
-    this.#index = index;
-    this.#boot = boot;
-    this.#talker = talker;
-    this.#connections = connections;
+    this.#owner = owner;
+    this.#admission = new Admission(owner);
+    this.#calls = new Exchanges(owner.startTimer, Number.POSITIVE_INFINITY);
   }
 
-  perform(
-    effect: Extract<
-      Effect,
-      { kind: 'send-sync' | 'send-handshake' | 'relay' | 'redeem' | 'poll' | 'reply' | 'members' }
-    >,
-  ): void {
-    if (effect.kind === 'send-sync') this.#ask(effect.peer, effect.url, effect.ask, effect.push);
-    else if (effect.kind === 'send-handshake') this.#introduce(effect.url);
-    else if (effect.kind === 'relay') this.#relay(effect);
-    else if (effect.kind === 'redeem') this.#redeem(effect);
-    else if (effect.kind === 'poll') this.#poll(effect);
-    else if (effect.kind === 'members') this.#door.admit(effect);
-    else this.#tell(effect.exchange, effect.page);
+  members({ members, removed, farewells }: EffectOf<'members'>): void {
+    this.#admission.setMembers(members, removed, farewells);
   }
 
-  #ask(peer: string, url: string, ask: Json, push: Json | null): void {
-    const exchange = this.#open({ kind: 'unreachable', peer, reason: 'no answer' });
-    this.#send(url, {
-      kind: 'ask',
-      exchange,
-      boot: this.#boot,
-      ask,
-      push,
-      issuedMs: this.#talker.wallMs(),
-      sealedTo: this.#door.keyOf(peer),
-    });
+  call(call: PeerCall, done: (outcome: CallOutcome) => void): void {
+    const isShort = call.kind === 'relay' || call.kind === 'poll';
+    const to = this.#env.nodeIndex(call.url.slice(URL_PREFIX.length));
+    const ours = call.kind === 'send-handshake' ? this.#admission.hello(call.url) : undefined;
+    this.#calls.open(
+      isShort ? SHORT_TIMEOUT_MS : this.#env.options.exchangeTimeoutMs,
+      (exchange) => this.#send(to, this.#contentOf(call, exchange, to, ours)),
+      (outcome) => {
+        if (typeof outcome === 'string') done(LOST);
+        else if (!('descriptor' in outcome)) done(outcome);
+        else if (!this.#admission.conclude(call.url, ours!, outcome)) done(LOST);
+        else done({ answer: outcome.descriptor });
+      },
+    );
   }
 
-  #introduce(url: string): void {
-    const exchange = this.#open({ kind: 'handshake-failed', url, reason: 'no answer' });
-    const { descriptor } = this.#talker;
-    const knownMs = this.#door.keyMadeMs(this.#env.idOf(this.#at(url)));
-    this.#send(url, { kind: 'introduce', exchange, boot: this.#boot, descriptor, knownMs });
-  }
-
-  #relay({ request, peer, url, target, body, isSpent }: Extract<Effect, { kind: 'relay' }>): void {
-    const exchange = this.#open({ kind: 'unrelayed', request, peer, why: 'lost' }, RELAY_MS);
-    const issuedMs = this.#talker.wallMs();
-    // As its client made it, so that checkers know what is in it.
-    const given = this.#connections.requestOf(request);
-    const isSame = given?.target === target && given.body === body;
-    const plain = { method: 'POST', target, contentType: 'application/jose+json', body };
-    const web = isSame ? given : plain;
-    const toBoot = this.#env.bootOf(this.#at(url));
-    const call = { exchange, boot: this.#boot, toBoot, web, isSpent, issuedMs } as const;
-    this.#send(url, { kind: 'relay', ...call });
-  }
-
-  #redeem({ request, url, nonce, ask }: Extract<Effect, { kind: 'redeem' }>): void {
-    const exchange = this.#open({ kind: 'unredeemed', request, reason: 'no answer' });
-    this.#send(url, {
-      kind: 'redeem',
-      exchange,
-      boot: this.#boot,
-      nonce,
-      ask,
-      issuedMs: this.#talker.wallMs(),
-    });
-  }
-
-  #poll({ peer, url, question }: Extract<Effect, { kind: 'poll' }>): void {
-    const exchange = this.#open({ kind: 'unpolled', peer, question, why: 'lost' }, RELAY_MS);
-    const issuedMs = this.#talker.wallMs();
-    this.#send(url, { kind: 'poll', peer, exchange, boot: this.#boot, question, issuedMs });
-  }
-
-  #tell(exchange: number, page: Json): void {
-    const owed = this.#owed.get(exchange);
-    if (owed === undefined) return;
-    this.#owed.delete(exchange);
-    const { kind, to, exchange: theirs, boot } = owed;
-    this.#env.network.send(this.#index, to, {
-      kind: 'page',
-      exchange: theirs,
-      boot,
-      page,
-      issuedMs: this.#talker.wallMs(),
-      sealedTo: kind === 'ask' ? this.#door.keyOf(this.#env.idOf(to)) : null,
-    });
-  }
-
-  take(from: Endpoint, content: Content): void {
-    if (content.kind === 'ask' || content.kind === 'redeem') this.#takeAsk(from, content);
-    else if (content.kind === 'poll') this.#takePoll(from, content);
-    else if (content.kind === 'relay') this.#takeRequest(from, content);
-    else if (content.kind === 'introduce') this.#takeIntroduction(from, content);
-    else if (content.kind === 'introduction' && content.boot === this.#boot) {
-      this.#takeAnswer(content);
-    } else if (content.kind === 'page' && content.boot === this.#boot) {
-      this.#takePage(from, content);
-    } else if (content.kind === 'relayed' && content.boot === this.#boot) {
-      this.#takeAnswerOf(from, content);
-    } else if (content.kind === 'misunderstood' && content.boot === this.#boot) {
-      this.#fail(content.exchange, 'not understood');
-    } else if (content.kind === 'unreachable' && content.boot === this.#boot) {
-      this.#fail(content.exchange, 'not taken');
+  receive(from: Endpoint, content: PeerContent): void {
+    switch (content.kind) {
+      case 'ask':
+      case 'redeem':
+      case 'poll':
+        this.#serve(from, content);
+        return;
+      case 'relay':
+        this.#serveRelay(from, content);
+        return;
+      case 'introduce':
+        this.#serveHandshake(from, content);
+        return;
+      default:
+        // A response to an earlier process of this machine is dropped.
+        if (content.boot !== this.#owner.boot) return;
+        this.#calls.end(content.exchange, this.#outcomeOf(from, content));
     }
   }
 
-  end(): void {
-    for (const { timer } of this.#asked.values()) timer.cancel();
-    this.#asked.clear();
-    this.#owed.clear();
+  stop(): void {
+    this.#calls.stop();
   }
 
-  #takeAsk(to: Endpoint, content: Extract<Content, { kind: 'ask' | 'redeem' }>): void {
-    const { exchange: theirs, boot, ask } = content;
-    // A redemption goes with a key of its own, which this process has when it has heard of the sender.
-    if (this.#refusesCall(to, content.kind === 'ask' ? content.sealedTo : null, content.issuedMs)) {
-      this.#env.network.send(this.#index, to, { kind: 'unreachable', exchange: theirs, boot });
-      return;
+  #contentOf(call: PeerCall, exchange: number, to: Endpoint, hello: Hello | undefined): Content {
+    const header = { exchange, boot: this.#owner.boot, issuedMs: this.#owner.wallMs() };
+    switch (call.kind) {
+      case 'send-sync': {
+        const { ask, push } = call;
+        return { kind: 'ask', ...header, ask, push, sealedTo: this.#keyOf(call.peer) };
+      }
+      case 'send-handshake':
+        return { kind: 'introduce', ...header, hello: hello! };
+      case 'redeem':
+        return { kind: 'redeem', ...header, nonce: call.nonce, ask: call.ask };
+      case 'poll':
+        return { kind: 'poll', ...header, peer: call.peer, question: call.question };
+      case 'relay': {
+        const { target, body, isSpent } = call;
+        // Checkers recognize a request by the object that its client created.
+        const given = this.#owner.connections.requestOf(call.request);
+        const plain = { method: 'POST', target, contentType: 'application/jose+json', body };
+        const web = given?.target === target && given.body === body ? given : plain;
+        return { kind: 'relay', ...header, toBoot: this.#env.bootOf(to), web, isSpent };
+      }
     }
-    const exchange = this.#owe({ kind: content.kind, to, exchange: theirs, boot });
+  }
+
+  #outcomeOf(
+    from: Endpoint,
+    content: ContentOf<'page' | 'relayed' | 'introduction' | 'misunderstood' | 'unreachable'>,
+  ): CallOutcome | Hello {
+    if (content.kind === 'introduction') return content.hello;
+    if (content.kind === 'unreachable') return { ...LOST, why: 'not taken' };
+    if (content.kind === 'misunderstood') return { ...LOST, why: 'not understood' };
+    if (this.#rejects(from, 'response', content)) return LOST;
+    if (content.kind === 'page') return { answer: content.page };
+    if (content.answer === 'not understood') return { ...LOST, why: content.answer };
+    const { handedBack, status, headers, body } = content.answer;
+    return handedBack ? { ...LOST, why: handedBack } : { answer: { status, headers, body } };
+  }
+
+  #serve(to: Endpoint, content: ContentOf<'ask' | 'redeem' | 'poll'>): void {
+    const { exchange, boot } = content;
+    const { index, host } = this.#owner;
     const from = this.#env.idOf(to);
-    if (content.kind === 'ask') {
-      this.#talker.submit({ kind: 'sync-request', exchange, from, ask, push: content.push });
+    const isForOther = content.kind === 'poll' && content.peer !== this.#env.idOf(index);
+    if (isForOther || this.#rejects(to, 'request', content)) {
+      this.#send(to, { kind: 'unreachable', exchange, boot });
+    } else if (content.kind === 'poll' && index < this.#env.options.older) {
+      this.#send(to, { kind: 'misunderstood', exchange, boot });
     } else {
-      const nonces = [content.nonce];
-      this.#talker.submit({ kind: 'redeem-asked', exchange, from, nonces, ask });
+      host.serve(requestOf(from, content), (outcome) => {
+        // A process that is killed sends nothing.
+        if (outcome === 'stopped') return;
+        if (typeof outcome === 'string') this.#send(to, { kind: 'unreachable', exchange, boot });
+        else {
+          const sealedTo = content.kind === 'ask' ? this.#keyOf(this.#env.idOf(to)) : null;
+          const header = { exchange, boot, issuedMs: this.#owner.wallMs(), sealedTo };
+          this.#send(to, { kind: 'page', ...header, page: outcome.answer });
+        }
+      });
     }
   }
 
-  #owe(owed: Owed): number {
-    const exchange = ++this.#exchanges;
-    this.#owed.set(exchange, owed);
-    if (this.#owed.size > MAX_OWED) this.#owed.delete(this.#owed.keys().next().value!);
-    return exchange;
-  }
-
-  #takePoll(
-    to: Endpoint,
-    { peer, exchange: theirs, boot, question, issuedMs }: Extract<Content, { kind: 'poll' }>,
-  ): void {
-    const { network, options } = this.#env;
-    const isOther = peer !== this.#env.idOf(this.#index);
-    if (isOther || this.#refusesCall(to, null, issuedMs)) {
-      network.send(this.#index, to, { kind: 'unreachable', exchange: theirs, boot });
-    } else if (this.#index < options.older) {
-      network.send(this.#index, to, { kind: 'misunderstood', exchange: theirs, boot });
-    } else {
-      const exchange = this.#owe({ kind: 'poll', to, exchange: theirs, boot });
-      this.#talker.submit({ kind: 'poll-asked', exchange, from: this.#env.idOf(to), question });
-    }
-  }
-
-  #takeRequest(
-    to: Endpoint,
-    { exchange, boot, toBoot, web, isSpent, issuedMs }: Extract<Content, { kind: 'relay' }>,
-  ): void {
-    const { network } = this.#env;
-    const answer = (said: WebResponse | 'not understood'): void => {
-      const ownMs = this.#talker.wallMs();
-      const content = { kind: 'relayed', exchange, boot, answer: said, issuedMs: ownMs } as const;
-      network.send(this.#index, to, content);
+  #serveRelay(to: Endpoint, content: ContentOf<'relay'>): void {
+    const { exchange, boot, toBoot, web, isSpent } = content;
+    const respond = (answer: ContentOf<'relayed'>['answer'] | undefined): void => {
+      if (answer === undefined) return;
+      this.#send(to, { kind: 'relayed', exchange, boot, answer, issuedMs: this.#owner.wallMs() });
     };
     const { older } = this.#env.options;
     const name = `${to} ${boot} ${exchange}`;
-    if (this.#taken.has(name)) return;
-    if (toBoot !== this.#boot || this.#refusesCall(to, null, issuedMs)) {
-      network.send(this.#index, to, { kind: 'unreachable', exchange, boot });
-    } else if (this.#index < older || to < older) answer('not understood');
+    if (this.#relays.has(name)) return;
+    if (toBoot !== this.#owner.boot || this.#rejects(to, 'request', content)) {
+      this.#send(to, { kind: 'unreachable', exchange, boot });
+    } else if (this.#owner.index < older || to < older) respond('not understood');
     else {
-      this.#taken.add(name);
-      const via = { from: this.#env.idOf(to), isSpent };
-      this.#talker.submit(this.#connections.take(web, via, answer));
+      this.#relays.add(name);
+      this.#owner.connections.accept(web, respond, { via: { from: this.#env.idOf(to), isSpent } });
     }
   }
 
-  #takeAnswerOf(
+  #serveHandshake(to: Endpoint, { exchange, boot, hello: theirs }: ContentOf<'introduce'>): void {
+    const { descriptor } = theirs;
+    const hello = this.#admission.answer(theirs);
+    this.#send(to, { kind: 'introduction', exchange, boot, hello });
+    if (hello.known === null) this.#owner.host.submit({ kind: 'handshake', url: null, descriptor });
+  }
+
+  /** Checks a message as the channel does, and records the reason for a rejection. */
+  #rejects(
     from: Endpoint,
-    { exchange, answer, issuedMs }: Extract<Content, { kind: 'relayed' }>,
-  ): void {
-    if (this.#refuses(from, null, issuedMs)) this.#fail(exchange);
-    else if (answer === 'not understood') this.#fail(exchange, 'not understood');
-    else if (answer.handedBack !== undefined) this.#fail(exchange, answer.handedBack);
-    else {
-      const failure = this.#end(exchange);
-      if (failure?.kind !== 'unrelayed') return;
-      const { request, peer } = failure;
-      this.#talker.submit({ kind: 'relayed', request, from: peer, answer });
+    what: 'request' | 'response',
+    { issuedMs, sealedTo }: { readonly issuedMs: number; readonly sealedTo?: string | null },
+  ): boolean {
+    let reason: string | undefined = this.#admission.rejection(this.#env.idOf(from), what);
+    if (sealedTo != null && !opens(this.#owner.keys(), sealedTo)) {
+      reason ??= 'sealed to a key that is gone';
     }
+    const skewMs = Math.abs(issuedMs - this.#owner.wallMs());
+    if (skewMs > this.#env.options.clockToleranceSecs * 1000) reason ??= 'clocks differ';
+    if (reason !== undefined) this.#env.mark(`a message was refused: ${reason}`, this.#owner.index);
+    return reason !== undefined;
   }
 
-  #takeIntroduction(
-    from: Endpoint,
-    { exchange, boot, descriptor, knownMs }: Extract<Content, { kind: 'introduce' }>,
-  ): void {
-    this.#hearOfSelf(knownMs);
-    const laterMs = this.#door.keyMadeMs(descriptor.node);
-    const own = { descriptor: this.#talker.descriptor, knownMs: laterMs };
-    this.#env.network.send(this.#index, from, { kind: 'introduction', exchange, boot, ...own });
-    if (laterMs > descriptor.madeMs) return;
-    this.#talker.submit({ kind: 'handshake', url: null, descriptor });
+  /** The KEM key to seal a message to; empty for a node that is not a member. */
+  #keyOf(node: string): NodeDescriptor['kem'] {
+    return this.#admission.members.get(node)?.kem ?? '';
   }
 
-  #takeAnswer({ exchange, descriptor, knownMs }: Extract<Content, { kind: 'introduction' }>): void {
-    const failure = this.#end(exchange);
-    if (failure?.kind !== 'handshake-failed') return;
-    this.#hearOfSelf(knownMs);
-    if (this.#door.keyMadeMs(descriptor.node) > descriptor.madeMs) this.#talker.submit(failure);
-    else this.#talker.submit({ kind: 'handshake', url: failure.url, descriptor });
+  #send(to: Endpoint, content: Content): void {
+    this.#env.network.send(this.#owner.index, to, content);
   }
+}
 
-  #hearOfSelf(knownMs: number): void {
-    if (knownMs > this.#talker.descriptor.madeMs) this.#talker.outdated(knownMs);
-  }
-
-  #takePage(
-    from: Endpoint,
-    { exchange, page, issuedMs, sealedTo }: Extract<Content, { kind: 'page' }>,
-  ): void {
-    if (this.#refuses(from, sealedTo, issuedMs)) {
-      this.#fail(exchange);
-      return;
-    }
-    const failure = this.#end(exchange);
-    if (failure?.kind === 'unreachable') {
-      this.#talker.submit({ kind: 'sync-response', from: failure.peer, page });
-    } else if (failure?.kind === 'unpolled') {
-      const { peer, question } = failure;
-      this.#talker.submit({ kind: 'polled', from: peer, question, answer: page });
-    } else if (failure?.kind === 'unredeemed') {
-      const { request } = failure;
-      const sender = this.#env.idOf(from);
-      this.#talker.submit({ kind: 'redeemed', request, from: sender, answer: page });
-    }
-  }
-
-  #refusesCall(from: Endpoint, sealedTo: string | null, issuedMs: number): boolean {
-    const isLeaving = this.#door.isLeaving(this.#env.idOf(from));
-    return isLeaving || this.#refuses(from, sealedTo, issuedMs);
-  }
-
-  /** Refused, as the channel does it: loudly, and nothing of the message is merged. */
-  #refuses(from: Endpoint, sealedTo: string | null, issuedMs: number): boolean {
-    const { options } = this.#env;
-    const isReadable = sealedTo === null || opens(this.#talker.keys, sealedTo);
-    const skewMs = issuedMs - this.#talker.wallMs();
-    const toleranceMs = options.clockToleranceSecs * 1000;
-    const sender = this.#env.idOf(from);
-    const refusal = this.#door.refusal(sender, isReadable, skewMs, toleranceMs);
-    if (refusal !== undefined) {
-      this.#env.mark(`a message was refused: ${refusal}`, this.#index);
-    }
-    return refusal !== undefined;
-  }
-
-  #fail(exchange: number, why: Unanswered = 'lost'): void {
-    const failure = this.#end(exchange);
-    if (failure === undefined) return;
-    const isTold = failure.kind === 'unrelayed' || failure.kind === 'unpolled';
-    this.#talker.submit(isTold ? { ...failure, why } : failure);
-  }
-
-  #open(failure: Input, patienceMs: number = this.#env.options.exchangeTimeoutMs): number {
-    const { queue } = this.#env;
-    const exchange = ++this.#asks;
-    const deadlineUs = queue.nowUs + patienceMs * MS;
-    const timer = queue.add(deadlineUs, () =>
-      this.#talker.whenAwake(this.#boot, () => this.#fail(exchange)),
-    );
-    this.#asked.set(exchange, { failure, timer });
-    return exchange;
-  }
-
-  #end(exchange: number): Input | undefined {
-    const asked = this.#asked.get(exchange);
-    this.#asked.delete(exchange);
-    asked?.timer.cancel();
-    return asked?.failure;
-  }
-
-  #send(url: string, content: Content): void {
-    this.#env.network.send(this.#index, this.#at(url), content);
-  }
-
-  #at(url: string): Endpoint {
-    return this.#env.nodeIndex(url.slice(URL_PREFIX.length));
-  }
+function requestOf(from: string, content: ContentOf<'ask' | 'redeem' | 'poll'>): PeerRequest {
+  if (content.kind === 'poll') return { kind: 'poll-asked', from, question: content.question };
+  const { ask } = content;
+  if (content.kind === 'ask') return { kind: 'sync-request', from, ask, push: content.push };
+  return { kind: 'redeem-asked', from, nonces: [content.nonce], ask };
 }

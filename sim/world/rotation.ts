@@ -1,82 +1,77 @@
-// The KEM keys of a running process, and how it gets another, as the product's shell does it
-// (server/node/rotation.ts): asked for by an operator, or because somebody knows a later key than
-// the disk has; allowed by the core, durable before anybody hears of it.
-// Invariant: one rotation at a time; a process that dies half-way has the new key after its next
-// start, or the old one and nobody has heard of another.
+// Rotates the KEM key of a simulated process, as server/node/rotation.ts does. An operator asks for
+// it, or a peer knows a later key than the disk has. The core must allow it, and the new key is
+// durable before it is announced.
+// Invariant: one rotation at a time. After a crash the node has either the new key, or the old one
+// with no other announced.
 
-import type { WebResponse } from '../../core/contract/effect.ts';
-import type { Command } from '../../core/contract/input.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
+import type { Answered, Host } from '../../core/host/host.ts';
+import type { Now } from '../../core/lib/time.ts';
 import { refusal } from '../../core/runtime/result.ts';
 import type { NodeKeys } from './node-keys.ts';
 
-/** What a rotation needs of its machine. */
-export interface Host {
-  /** By its present keys. */
+interface KeyHolder {
   readonly descriptor: NodeDescriptor;
-  /** Its wall clock, Unix ms. */
-  wallMs(): number;
-  /** Has the core do something. */
-  administer(command: Command, answered: (response: WebResponse) => void): void;
-  /** Has keys durable. */
-  store(keys: NodeKeys, stored: () => void): void;
+  keys: NodeKeys;
+  now(): Now;
 }
+
+type StoreKeys = (keys: NodeKeys, stored: () => void) => void;
 
 const SECOND_MS = 1000;
 
 export class Rotation {
+  readonly #machine: KeyHolder;
   readonly #host: Host;
-  /** What makes the names of its keys differ from all others. */
+  /** Makes the names of this process's keys unique. */
   readonly #prefix: string;
-  #keys: NodeKeys;
+  readonly #store: StoreKeys;
   #count = 0;
-  #isUnderWay = false;
+  /** Set while a rotation is in progress. */
+  #answered: Answered | undefined;
 
-  /** `keys`: as they are on the disk. */
-  constructor(host: Host, keys: NodeKeys, prefix: string) {
+  constructor(machine: KeyHolder, host: Host, prefix: string, store: StoreKeys) {
+    this.#machine = machine;
     this.#host = host;
-    this.#keys = keys;
     this.#prefix = prefix;
+    this.#store = store;
   }
 
-  get keys(): NodeKeys {
-    return this.#keys;
-  }
-
-  /** `afterMs`: when a key was made that is known elsewhere, Unix ms. */
-  run(answer: (response: WebResponse) => void, afterMs: number = 0): void {
-    if (this.#isUnderWay) {
-      answer(
-        refusal(
-          'rotation_pending',
-          'a key rotation is already in progress',
-          'wait for it to finish',
-        ),
-      );
+  /** `afterMs`: the creation time of a later key that a peer knows, in Unix ms. */
+  run(answered: Answered, afterMs: number = 0): void {
+    if (this.#answered !== undefined) {
+      const message = 'a key rotation is already in progress';
+      answered(refusal('rotation_pending', message, 'wait for it to finish'));
       return;
     }
-    this.#isUnderWay = true;
-    const end = (response: WebResponse): void => {
-      this.#isUnderWay = false;
-      answer(response);
-    };
-    this.#host.administer({ kind: 'may-rotate', isOutdated: afterMs > 0 }, (allowed) => {
-      if (allowed.status === 200) this.#renew(end, afterMs);
-      else end(allowed);
+    this.#answered = answered;
+    this.#host.command({ kind: 'may-rotate', isOutdated: afterMs > 0 }, (allowed) => {
+      if (allowed?.status === 200) this.#renew(afterMs);
+      else this.#end(allowed);
     });
   }
 
-  #renew(end: (response: WebResponse) => void, afterMs: number): void {
-    const { present, madeMs } = this.#keys;
-    const nowMs = this.#host.wallMs();
+  abort(): void {
+    this.#end(undefined);
+  }
+
+  #renew(afterMs: number): void {
+    const { present, madeMs } = this.#machine.keys;
+    const nowMs = this.#machine.now().wallMs;
     const keys = {
       present: `${this.#prefix}-${++this.#count}`,
       before: present,
       madeMs: Math.max(nowMs - (nowMs % SECOND_MS), madeMs + SECOND_MS, afterMs + SECOND_MS),
     };
-    this.#host.store(keys, () => {
-      this.#keys = keys;
-      this.#host.administer({ kind: 'rotated', descriptor: this.#host.descriptor }, end);
+    this.#store(keys, () => {
+      this.#machine.keys = keys;
+      this.#host.command({ kind: 'rotated', descriptor: this.#machine.descriptor }, this.#end);
     });
   }
+
+  readonly #end: Answered = (response) => {
+    const answered = this.#answered;
+    this.#answered = undefined;
+    answered?.(response);
+  };
 }

@@ -3,7 +3,6 @@
 // Never here: how the world does it (sim/run.ts and the files it composes).
 
 import type { Command, WebRequest } from '../../core/contract/input.ts';
-import type { IssueResult } from '../../core/contract/issuance.ts';
 import type { Policy } from '../../core/contract/policy.ts';
 import type { ValidationRequest, ValidationResult } from '../../core/contract/validation.ts';
 import type { KeyedHash } from '../../core/crdt/digest.ts';
@@ -99,7 +98,7 @@ export interface Internet {
    * Asks the names of an order once more whether the CA may certify them (CAA). Calls back once, now
    * or later; `refusal` is absent when it may.
    */
-  permit(node: number, order: string, answer: (refusal?: IssueResult) => void): void;
+  permit(node: number, order: string, answer: (refusal?: ValidationResult) => void): void;
 }
 
 /** Somebody who acts: clients, operators, the internet. */

@@ -28,6 +28,11 @@ export class InFlight<T> {
     return member;
   }
 
+  /** Removes all members and returns them, oldest first. */
+  takeAll(): readonly T[] {
+    return [...this.#boxes.keys()].map((ticket) => this.take(ticket) as T);
+  }
+
   /** The members, in the order they came. */
   members(): readonly T[] {
     return [...this.#boxes.values()].map(({ member }) => member as T);

@@ -1,0 +1,209 @@
+// Hosts one Akamu node on the executor: says which effects wait for the disk, sends each effect to
+// its port, turns results into inputs, and tracks the requests of clients and peers.
+// Invariants: every request ends exactly once, and no vote leaves the node unless the vote file
+// has it.
+
+import { type Effect, type EffectOf, goesAhead, type WebResponse } from '../contract/effect.ts';
+import type { Command, Input } from '../contract/input.ts';
+import type { IssueAnswer } from '../contract/issuance.ts';
+import type { ValidationResult } from '../contract/validation.ts';
+import { unreachable } from '../lib/assert.ts';
+import { InFlight } from '../lib/in-flight.ts';
+import type { Json } from '../lib/json.ts';
+import type { Failed } from '../runtime/commit-log.ts';
+import { type Ended, Exchanges } from '../runtime/exchanges.ts';
+import { Executor, type StateMachine } from '../runtime/executor.ts';
+import { inputOf, type PeerRequest } from './peer-calls.ts';
+import type { HostPorts } from './ports.ts';
+
+/** Receives undefined if the node stopped before it could respond. */
+export type Answered = (response: WebResponse | undefined) => void;
+
+/** Peer requests in progress: deltas being built, and nonces being redeemed for other nodes. */
+const MAX_EXCHANGES = 4_096;
+/** A core that has not replied by then never will: it rejected the request or its database hangs. */
+const EXCHANGE_TIMEOUT_MS = 10_000;
+
+/** True if an effect must wait until the changes before it are durable. */
+export function waitsForDisk(effect: Effect): boolean {
+  switch (effect.kind) {
+    case 'issue':
+    case 'members':
+    case 'wake':
+    case 'mark':
+      return false;
+    case 'validate':
+      // Other challenges only probe. This one sends an email with a token that we must remember.
+      return effect.request.type === 'email-reply-00';
+    default:
+      return !goesAhead(effect);
+  }
+}
+
+export class Host {
+  readonly executor: Executor<Input, Effect>;
+  readonly #ports: HostPorts;
+  readonly #requests = new InFlight<Answered>();
+  readonly #exchanges: Exchanges<{ readonly answer: Json }>;
+  /** The open exchanges whose replies carry votes. */
+  readonly #polls = new Set<number>();
+  #withholdsVotes = false;
+
+  constructor(node: StateMachine<Input, Effect>, ports: HostPorts) {
+    this.#ports = ports;
+    this.#exchanges = new Exchanges(ports.startTimer, MAX_EXCHANGES);
+    const table = { waits: waitsForDisk, perform: (effect: Effect) => this.#perform(effect) };
+    this.executor = new Executor(node, table, {
+      ...ports,
+      writeSidecar: (text, written, failed) => {
+        ports.writeSidecar(text, written, (error) => this.#withholdVotes(error, written, failed));
+      },
+      fail: (error) => {
+        this.stop();
+        ports.fail(error);
+      },
+    });
+  }
+
+  submit(input: Input): void {
+    this.executor.submit(input);
+  }
+
+  /** Registers a request and returns its number. The caller then submits the input. */
+  open(answered: Answered): number {
+    if (!this.executor.isStopped) return this.#requests.add(answered);
+    answered(undefined);
+    return 0;
+  }
+
+  /** The client has gone, so its `answered` is never called. */
+  abandon(request: number): void {
+    if (this.#requests.take(request) !== undefined) this.submit({ kind: 'abandon', request });
+  }
+
+  /** Runs an admin command. `by` names the operator, for the log. */
+  command(command: Command, answered: Answered, by?: string): void {
+    const request = this.open(answered);
+    this.submit({ kind: 'command', request, command, ...(by !== undefined && { by }) });
+  }
+
+  /** Passes the request of an admitted peer to the node. */
+  serve(request: PeerRequest, ended: Ended<{ readonly answer: Json }>): void {
+    let opened = 0;
+    const begin = (exchange: number): void => {
+      opened = exchange;
+      if (request.kind === 'poll-asked') this.#polls.add(exchange);
+      this.submit({ ...request, exchange });
+    };
+    this.#exchanges.open(EXCHANGE_TIMEOUT_MS, begin, (outcome) => {
+      this.#polls.delete(opened);
+      ended(outcome);
+    });
+  }
+
+  /** Accepts no more inputs, and ends all open requests without a response. */
+  stop(): void {
+    this.executor.stop();
+    for (const answered of this.#requests.takeAll()) answered(undefined);
+    this.#exchanges.stop();
+  }
+
+  #perform(effect: Effect): void {
+    const ports = this.#ports;
+    if (this.#withholdsVotes && this.#revealsVotes(effect)) return;
+    switch (effect.kind) {
+      case 'persist':
+        break;
+      case 'respond':
+        this.#requests.take(effect.request)?.(effect.response);
+        break;
+      case 'reply':
+        this.#exchanges.end(effect.exchange, { answer: effect.page });
+        break;
+      case 'load':
+        ports.read(effect, (loaded) => this.submit({ kind: 'loaded', load: effect.load, loaded }));
+        break;
+      case 'send-sync':
+      case 'send-handshake':
+      case 'relay':
+      case 'redeem':
+      case 'poll':
+        ports.call(effect, (outcome) => this.submit(inputOf(effect, outcome)));
+        break;
+      case 'validate':
+        this.#validate(effect);
+        break;
+      case 'issue':
+        ports.checkCaa(effect, (permission) => this.#issue(effect, permission));
+        break;
+      case 'build-crl':
+        ports.buildCrl(effect, (built) => {
+          this.submit({ kind: 'crl-built', ca: effect.ca, number: effect.number, ...built });
+        });
+        break;
+      case 'sign-log':
+        this.submit({
+          kind: 'log-signed',
+          order: effect.order,
+          signed: ports.signLog(effect.order),
+        });
+        break;
+      case 'members':
+        ports.members(effect);
+        break;
+      case 'wake':
+        ports.wake(effect.monoMs);
+        break;
+      case 'log':
+      case 'audited':
+      case 'mark':
+        ports.report(effect);
+        break;
+      default:
+        unreachable(effect);
+    }
+  }
+
+  #validate({ authorization, request }: EffectOf<'validate'>): void {
+    this.#ports.validate(request, (result) => {
+      this.submit({ kind: 'validated', authorization, attempt: request, result });
+    });
+  }
+
+  #issue({ request }: EffectOf<'issue'>, permission: ValidationResult): void {
+    try {
+      const result = permission.ok ? this.#ports.issue(request) : caaRejection(permission);
+      this.submit({ kind: 'issued', order: request.order, csr: request.csr, result });
+    } catch (error) {
+      this.executor.fail(error);
+    }
+  }
+
+  #revealsVotes(effect: Effect): boolean {
+    if (effect.kind === 'reply') return this.#polls.has(effect.exchange);
+    return effect.kind === 'poll' || effect.kind === 'sign-log';
+  }
+
+  /**
+   * Pauses the issuance log, which later resumes from the votes in the database. Its effects that
+   * are waiting now are dropped like lost messages, and the rest of the node keeps running.
+   */
+  #withholdVotes(error: unknown, resume: () => void, failed: Failed): void {
+    this.#withholdsVotes = true;
+    try {
+      this.#ports.logFailed(error);
+    } catch (fatal) {
+      failed(fatal);
+      return;
+    }
+    this.executor.afterDurable(() => {
+      this.#withholdsVotes = false;
+    });
+    resume();
+  }
+}
+
+function caaRejection({ problem, detail }: Extract<ValidationResult, { ok: false }>): IssueAnswer {
+  const isForClient = problem === 'caa' || problem === 'dns';
+  return { ok: false, problem: isForClient ? problem : 'serverInternal', detail };
+}

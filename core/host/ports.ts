@@ -1,0 +1,36 @@
+// The I/O that a host needs. The server implements it in io/driver and the simulator in sim/world.
+// A port that takes a `done` callback calls it at most once; on an error it fails the host instead.
+
+import type { Effect, EffectOf } from '../contract/effect.ts';
+import type { Input, Loaded } from '../contract/input.ts';
+import type { IssueAnswer, IssueRequest } from '../contract/issuance.ts';
+import type { LogOrder, SignedLog } from '../contract/log.ts';
+import type { ValidationRequest, ValidationResult } from '../contract/validation.ts';
+import type { StartTimer } from '../runtime/exchanges.ts';
+import type { ExecutorPorts } from '../runtime/executor.ts';
+import type { CallOutcome, PeerCall } from './peer-calls.ts';
+
+export type CrlOrder = Omit<EffectOf<'build-crl'>, 'kind'>;
+export type BuiltList = Pick<Extract<Input, { kind: 'crl-built' }>, 'der' | 'unnoted'>;
+
+export interface HostPorts extends ExecutorPorts<Effect> {
+  readonly startTimer: StartTimer;
+  /** Submits a `tick` at this monotonic time. Replaces the previous alarm. */
+  wake(monoMs: number): void;
+  read(load: EffectOf<'load'>, done: (loaded: Loaded) => void): void;
+  validate(request: ValidationRequest, done: (result: ValidationResult) => void): void;
+  checkCaa(issue: EffectOf<'issue'>, done: (result: ValidationResult) => void): void;
+  issue(request: IssueRequest): IssueAnswer;
+  buildCrl(order: CrlOrder, done: (built: BuiltList) => void): void;
+  signLog(order: LogOrder): SignedLog;
+  /**
+   * The vote file (the sidecar) could not be written. Before it returns, this must submit a policy
+   * without the issuance log. If it throws, the node fails.
+   */
+  logFailed(error: unknown): void;
+  /** Always calls `done`, within the transport's timeout. */
+  call(call: PeerCall, done: (outcome: CallOutcome) => void): void;
+  members(members: EffectOf<'members'>): void;
+  /** Receives the effects that have no result. */
+  report(effect: EffectOf<'log' | 'audited' | 'mark'>): void;
+}

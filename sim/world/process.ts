@@ -1,0 +1,210 @@
+// One process on a simulated machine: the product's host (core/host) with simulated ports.
+// Invariant: once the process has ended, none of its timers or callbacks runs.
+
+import type { Effect } from '../../core/contract/effect.ts';
+import type { Input } from '../../core/contract/input.ts';
+import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
+import { Host, waitsForDisk } from '../../core/host/host.ts';
+import type { HostPorts } from '../../core/host/ports.ts';
+import type { Now } from '../../core/lib/time.ts';
+import type { Changes } from '../../core/runtime/commit-log.ts';
+import type { StartTimer } from '../../core/runtime/exchanges.ts';
+import type { Boundary, StateMachine } from '../../core/runtime/executor.ts';
+import { MS, type NodeClock } from '../lib/clock.ts';
+import { Alarm } from './alarm.ts';
+import { Connections } from './connections.ts';
+import type { Environment } from './environment.ts';
+import { signLog } from './log-key.ts';
+import { type Message, overTheWire } from './message.ts';
+import { changesOf, type NodeKeys } from './node-keys.ts';
+import { Peers } from './peers.ts';
+import { Rotation } from './rotation.ts';
+import { type Hardware, Storage } from './storage.ts';
+
+/** The duration of one turn of the event loop. */
+const TURN_US = 20;
+const CRL_US = 3000;
+
+/** What a process needs from its machine. */
+export interface Platform extends Hardware {
+  readonly boot: number;
+  readonly clock: NodeClock;
+  readonly descriptor: NodeDescriptor;
+  keys: NodeKeys;
+  now(): Now;
+  /** The machine may crash the process here. */
+  reached(boundary: Boundary): void;
+  /** The process has stopped itself, after an input of the kind `occasion`. */
+  failed(error: unknown, occasion: string): void;
+}
+
+export class Process {
+  readonly host: Host;
+  readonly alarm: Alarm;
+  readonly #env: Environment;
+  readonly #machine: Platform;
+  readonly #storage: Storage;
+  readonly #connections: Connections;
+  readonly #peers: Peers;
+  readonly #rotation: Rotation;
+  /** While the process is paused: the events that it handles when it resumes. */
+  #missed: (() => void)[] | undefined;
+  #lastInput = 'boot';
+
+  constructor(env: Environment, machine: Platform, node: StateMachine<Input, Effect>) {
+    const { index, boot } = machine;
+    const step = (now: Now, input: Input): readonly Effect[] => {
+      this.#lastInput = input.kind;
+      const effects = node.step(now, input);
+      env.observe({ kind: 'step', atUs: env.queue.nowUs, node: index, now, input, effects });
+      return effects;
+    };
+    this.#env = env;
+    this.#machine = machine;
+    this.host = new Host({ step }, this.#ports(env, machine));
+    this.alarm = new Alarm(env.queue, machine.clock, this.whenAwake, () => {
+      this.host.submit({ kind: 'tick' });
+    });
+    this.#storage = new Storage(env, machine, {
+      whenAwake: this.whenAwake,
+      beforeQueuedRead: () => this.isPaused || machine.reached({ at: 'visible', next: 'load' }),
+    });
+    this.#connections = new Connections(env, index, boot, this.host);
+    this.#rotation = new Rotation(
+      machine,
+      this.host,
+      `${env.nodeName(index)}-${boot}`,
+      (keys, done) => {
+        this.#storage.commit([changesOf(keys)], done, this.host.executor.fail);
+      },
+    );
+    this.#peers = new Peers(env, {
+      index,
+      boot,
+      host: this.host,
+      connections: this.#connections,
+      startTimer: this.#startTimer,
+      descriptor: () => machine.descriptor,
+      keys: () => machine.keys,
+      wallMs: () => machine.now().wallMs,
+      outdated: ({ madeMs }) => this.#replaceOutdatedKey(madeMs),
+    });
+  }
+
+  get isPaused(): boolean {
+    return this.#missed !== undefined;
+  }
+
+  /** The changes that a crash would lose now, oldest first. */
+  get unsynced(): readonly Changes[] {
+    return [...this.#storage.unsynced, ...this.host.executor.log.gathered];
+  }
+
+  pause(): void {
+    this.#missed ??= [];
+  }
+
+  resume(): void {
+    const missed = this.#missed ?? [];
+    this.#missed = undefined;
+    for (const action of missed) this.whenAwake(action);
+  }
+
+  /** Runs `action` now or when the process resumes, and never after it has ended. */
+  readonly whenAwake = (action: () => void): void => {
+    if (this.host.executor.isStopped) return;
+    if (this.#missed === undefined) action();
+    else this.#missed.push(action);
+  };
+
+  receive({ from, content }: Message): void {
+    if (!('call' in content)) {
+      this.#peers.receive(from, this.#env.encodesMessages ? overTheWire(content) : content);
+      return;
+    }
+    const { call } = content;
+    const respond = this.#connections.responder(from, call);
+    if (content.kind === 'request') this.#connections.accept(content.web, respond, { call });
+    else if (content.kind === 'command') this.host.command(content.command, respond);
+    else if (content.kind === 'rotate') this.#rotation.run(respond);
+    else if (content.kind === 'hangup') this.#connections.hangUp(call);
+  }
+
+  /** All volatile state is lost, and open connections are reset. */
+  end(): void {
+    this.host.executor.halt();
+    this.host.stop();
+    this.alarm.cancel();
+    this.#storage.close();
+    this.#peers.stop();
+    this.#rotation.abort();
+  }
+
+  #ports(env: Environment, machine: Platform): HostPorts {
+    const { index } = machine;
+    return {
+      now: () => machine.now(),
+      soon: (action) => this.#later(TURN_US, action),
+      startTimer: this.#startTimer,
+      wake: (monoMs) => this.alarm.set(monoMs),
+      commit: (changes, committed, failed) => this.#storage.commit(changes, committed, failed),
+      writeSidecar: (text, written) => this.#storage.writeVoteFile(text, written),
+      read: (load, done) => this.#storage.read(load, done),
+      validate: (request, done) => {
+        env.internet().validate(index, request, (result) => this.#later(0, () => done(result)));
+      },
+      // The internet is asked even if there is no CAA question, so any issuance can stall or fail.
+      checkCaa: ({ request }, done) => {
+        env.internet().permit(index, request.order, (refusal) => {
+          this.whenAwake(() => done(refusal ?? { ok: true }));
+        });
+      },
+      issue: (request) => env.build.issue(request, index),
+      buildCrl: (order, done) => {
+        const der = env.buildCrl(index, order);
+        this.#later(CRL_US, () => done({ der }));
+      },
+      signLog,
+      logFailed: (error) => {
+        throw error;
+      },
+      call: (call, done) => this.#peers.call(call, done),
+      members: (effect) => this.#peers.members(effect),
+      report: (effect) => effect.kind === 'mark' && env.mark(effect.name, index),
+      fail: (error) => machine.failed(error, this.#lastInput),
+      probe: {
+        boundary: (boundary) => machine.reached(boundary),
+        performing: (effect) => {
+          if (!isOutput(effect)) return;
+          env.observe({ kind: 'visible', atUs: env.queue.nowUs, node: index, effect });
+        },
+      },
+    };
+  }
+
+  /** Waits for a turn, so that a crash during the rotation does not interrupt the handshake. */
+  #replaceOutdatedKey(knownMs: number): void {
+    this.#later(TURN_US, () => {
+      this.#rotation.run((response) => {
+        if (response?.status !== 200) return;
+        this.#env.mark('a restored node got another key', this.#machine.index);
+      }, knownMs);
+    });
+  }
+
+  readonly #startTimer: StartTimer = (delayMs, action) => this.#later(delayMs * MS, action);
+
+  #later(delayUs: number, action: () => void): () => void {
+    const { queue } = this.#env;
+    const timer = queue.add(queue.nowUs + delayUs, () => this.whenAwake(action));
+    return () => timer.cancel();
+  }
+}
+
+/** Whether performing an effect is a `visible` event. Storage reports loads when it serves them. */
+function isOutput(effect: Effect): boolean {
+  if (effect.kind === 'validate') return waitsForDisk(effect);
+  return !INTERNAL.has(effect.kind);
+}
+
+const INTERNAL: ReadonlySet<Effect['kind']> = new Set(['load', 'issue', 'wake', 'mark'] as const);
