@@ -152,4 +152,16 @@ test('votes that are not beside the key are told to nobody, and everything else 
   await driver.close();
 });
 
+test('close waits for the commit in flight, and then turns requests away', async () => {
+  const { driver, written } = driverOf(({ kind }) => (kind === 'boot' ? [WRITE] : []));
+  const seen: unknown[] = [];
+  const closed = driver.close().then(() => seen.push('closed'));
+  await turn();
+  assert.equal(seen, []);
+  written();
+  await closed;
+  driver.request(WEB, (response) => seen.push(response));
+  assert.equal(seen, ['closed', undefined]);
+});
+
 test.run();

@@ -1,5 +1,6 @@
-// Is anybody listened to who does not belong to the cluster? A node takes calls of nodes only that
-// it has on disk as members, and takes in nothing of those that were removed.
+// Does a node listen to a non-member? It accepts calls only from nodes that it has recorded as
+// members, and merges nothing from removed ones. The record's commit may still be pending: admission
+// changes at once, and the reply waits for that commit (durable-before-visible.ts).
 // Sees: a call of a stranger that reaches the core; a page or an answer of a removed node that is
 // merged, or one of its calls that is answered. Cannot see: whether its descriptor is genuine.
 // Excuses: the last call to a node that was removed, whose answer comes in and is thrown away; with it
@@ -13,11 +14,21 @@ import type { WorldView } from '../world/world.ts';
 const PROMISE = 'nobody listens to a node that is not a member';
 
 export function members(): Checker {
+  /** For each node, the members that its current process has recorded. */
+  const recorded = new Map<number, Set<string>>();
   return {
     name: 'members',
-    watches: ['step'],
+    watches: ['start', 'step'],
     observe: (observation, world) => {
-      return observation.kind === 'step' ? judge(observation, world) : undefined;
+      if (observation.kind === 'start') recorded.set(observation.node, new Set());
+      if (observation.kind !== 'step') return undefined;
+      const known = recorded.get(observation.node)!;
+      const finding = judge(observation, known, world);
+      for (const effect of observation.effects) {
+        if (effect.kind !== 'persist') continue;
+        for (const { kind, id } of effect.records) if (kind === 'node') known.add(id);
+      }
+      return finding;
     },
     atEnd: () => [],
   };
@@ -25,6 +36,7 @@ export function members(): Checker {
 
 function judge(
   { node, input, effects }: Extract<Observation, { kind: 'step' }>,
+  recorded: ReadonlySet<string>,
   world: WorldView,
 ): Finding | undefined {
   const from = input.kind === 'request' ? input.via?.from : 'from' in input && input.from;
@@ -33,7 +45,7 @@ function judge(
   const status = disk.get('node', from)?.fields['status'];
   const isRequest = input.kind === 'request';
   const isCall = isRequest || input.kind === 'sync-request' || input.kind === 'redeem-asked';
-  if (status === undefined && isCall) {
+  if (status === undefined && !recorded.has(from) && isCall) {
     return found(world, node, `takes a call of ${from}, who never introduced himself`);
   }
   const own = originOf(disk);

@@ -1,0 +1,39 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { NodeDescriptor } from '../gossip/descriptor.ts';
+import { Admission } from './admission.ts';
+
+function node(id: string, madeMs = 0): NodeDescriptor {
+  return { node: id, url: `http://${id}`, kem: '', certificate: '', madeMs };
+}
+
+test('members are admitted, and a leaving member may only respond', () => {
+  const admission = new Admission({ descriptor: () => node('a'), outdated() {} });
+  assert.is(admission.rejection('b', 'request'), 'not a member');
+  const ids = ['a', 'b', 'gone', 'leaving'];
+  admission.setMembers(
+    ids.map((id) => node(id)),
+    ['gone'],
+    ['leaving'],
+  );
+  const verdicts = ids.map((id) => admission.rejection(id, 'request'));
+  assert.equal(verdicts, ['not a member', undefined, 'removed', 'removed']);
+  assert.is(admission.rejection('leaving', 'response'), undefined);
+});
+
+test('a restored node is rejected and learns of its later key, even at a new URL', () => {
+  const learned: NodeDescriptor[] = [];
+  const a = new Admission({ descriptor: () => node('a'), outdated() {} });
+  const b = new Admission({ descriptor: () => node('b', 1), outdated: (it) => learned.push(it) });
+  a.setMembers([node('b', 2)], [], []);
+  for (const expected of [[], [node('b', 2)]]) {
+    const hello = a.hello('http://moved');
+    assert.is(a.conclude('http://moved', hello, b.answer(hello)), false);
+    assert.equal(learned, expected);
+  }
+  const hello = b.hello('http://a');
+  assert.is(b.conclude('http://a', hello, a.answer(hello)), true);
+  assert.is(learned.length, 2);
+});
+
+test.run();
