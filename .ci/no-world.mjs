@@ -6,6 +6,14 @@
 /** No world can take them, or none has to. */
 const NONE = [
   {
+    why: 'A vote file that cannot be written, an exception, a graceful stop, or too many exchanges: the tests in core/runtime and io/driver.',
+    of: [
+      'core/host/host.ts open #issue #revealsVotes #withholdVotes',
+      'core/runtime/executor.ts afterDurable #release',
+      'core/runtime/exchanges.ts open',
+    ],
+  },
+  {
     why: 'Requests that make no sense: core/testing/malformed or the test beside the file has one for each refusal, and core/acme/fuzz.test.ts makes more.',
     of: [
       'core/web/jws.ts',

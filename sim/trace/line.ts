@@ -30,7 +30,7 @@ export const TRACE_LEGEND: readonly string[] = [
   '# who     n0 is node 0, c0 is client 0; empty: the world',
   '# start   a process begins with what its disk holds    stop  it died of itself    crash  of a fault',
   '# step    the core took an input; details: its effects, in order',
-  '# durable a commit is on disk      visible  an effect has left the effect log',
+  '# durable a commit is on disk      visible  an effect was performed',
   '# sent, delivered, dropped  a message by its number    call, reply  a request as its client sees it',
   '# fault   a decision takes effect, or is over    disk  another disk was put in    mark  a situation',
 ];

@@ -1,7 +1,7 @@
 // The build of a node as it runs in a simulated world: how a process begins on a disk, with which
 // peers, keys and limits, and who signs.
 // Invariant: a process begins with the disk and the configuration, and nothing else of the past.
-// Never here: effects (process.ts).
+// Never here: effects (shell.ts).
 
 import type { Policy } from '../../core/contract/policy.ts';
 import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';

@@ -17,7 +17,7 @@ import { VoteFile } from './log-key.ts';
 import { type Message, refusalOf } from './message.ts';
 import { keysAtStart, type NodeKeys } from './node-keys.ts';
 import type { CrashPoint, DiskExchange } from './observation.ts';
-import { type Platform, Process } from './process.ts';
+import { type Platform, Process } from './shell.ts';
 import { DISK_FAILURE } from './storage.ts';
 import type { NodeView } from './world.ts';
 
@@ -49,7 +49,7 @@ export class Machine implements NodeView, Platform {
   /** The machine has joined the cluster and has not been retired. */
   mayRun = true;
   readonly #env: Environment;
-  #process: Process | undefined;
+  #running: Process | undefined;
   #armed: ArmedCrash | undefined;
   #boundariesLeft = 0;
 
@@ -62,11 +62,11 @@ export class Machine implements NodeView, Platform {
   }
 
   get isUp(): boolean {
-    return this.#process !== undefined;
+    return this.#running !== undefined;
   }
 
   get isPaused(): boolean {
-    return this.#process?.isPaused === true;
+    return this.#running?.isPaused === true;
   }
 
   get descriptor(): NodeDescriptor {
@@ -87,8 +87,8 @@ export class Machine implements NodeView, Platform {
     this.keys = keysAtStart(disk, this.keys);
     this.#env.observe({ kind: 'start', atUs: this.#env.queue.nowUs, node: index, boot, id, disk });
     this.node = this.#env.build.createNode(this, this.#env);
-    this.#process = new Process(this.#env, this, this.node);
-    this.#process.host.submit({ kind: 'boot' });
+    this.#running = new Process(this.#env, this, this.node);
+    this.#running.host.submit({ kind: 'boot' });
   }
 
   crash(): void {
@@ -102,17 +102,17 @@ export class Machine implements NodeView, Platform {
   }
 
   pause(): void {
-    this.#process?.pause();
+    this.#running?.pause();
   }
 
   resume(): void {
-    this.#process?.resume();
+    this.#running?.resume();
     this.clockTurned();
   }
 
   /** The clocks were changed, so the alarm may be due sooner or later. */
   clockTurned(): void {
-    this.#process?.alarm.plan();
+    this.#running?.alarm.plan();
   }
 
   replaceDisk(disk: Disk, how: DiskExchange, ofUs: number): void {
@@ -125,14 +125,14 @@ export class Machine implements NodeView, Platform {
   reload(policy: Policy): void {
     this.policy = policy;
     const peers = peersOf(this.index, this.#env, true);
-    const running = this.#process;
+    const running = this.#running;
     running?.whenAwake(() => {
       running.host.submit({ kind: 'configure', policy: this.voteFile.read(policy), peers });
     });
   }
 
   receive(message: Message): void {
-    const running = this.#process;
+    const running = this.#running;
     running?.whenAwake(() => running.receive(message));
     const refusal = running === undefined && refusalOf(message.content);
     if (refusal) this.#env.network.send(this.index, message.from, refusal);
@@ -140,7 +140,7 @@ export class Machine implements NodeView, Platform {
 
   reached(point: Boundary): void {
     if (this.#armed === undefined) return;
-    const isSafe = point.at === 'effect' && this.#process!.host.executor.log.isClean();
+    const isSafe = point.at === 'effect' && this.#running!.host.executor.log.isClean();
     if (this.#armed.unsynced && isSafe) return;
     if (this.#boundariesLeft-- <= 0) this.#die({ kind: 'crash', point });
   }
@@ -157,7 +157,7 @@ export class Machine implements NodeView, Platform {
   }
 
   #die(how: Death): void {
-    const lost = this.#process!.unsynced;
+    const lost = this.#running!.unsynced;
     const downUs = this.#armed?.downUs ?? 0;
     this.#env.observe({ ...how, atUs: this.#env.queue.nowUs, node: this.index, lost });
     this.#end();
@@ -165,8 +165,8 @@ export class Machine implements NodeView, Platform {
   }
 
   #end(): void {
-    this.#process!.end();
-    this.#process = undefined;
+    this.#running!.end();
+    this.#running = undefined;
     this.node = undefined;
     this.#armed = undefined;
   }

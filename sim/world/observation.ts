@@ -4,7 +4,7 @@
 //
 // Legend: `node`, `client` count from 0; times are virtual microseconds; `boot` counts the starts
 // of a node from 1. Reads as: step (the core got an input and returned effects), durable (a commit
-// is on disk), visible (an effect has left the effect log), crash / stop (a process died of a
+// is on disk), visible (an effect was performed), crash / stop (a process died of a
 // fault / of itself), start (a process begins with what its disk holds), disk (somebody put another
 // disk in), sent / delivered / dropped (a message), call / reply (a request as its client sees it),
 // fault (a decision takes effect, or ends), phase, mark (a situation worth reaching), note.

@@ -3,7 +3,6 @@
 // checks. Admission, timeouts and the inputs that result are the product's own code.
 
 import type { EffectOf } from '../../core/contract/effect.ts';
-import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { Host } from '../../core/host/host.ts';
 import type { CallOutcome, PeerCall, PeerRequest } from '../../core/host/peer-calls.ts';
 import { Admission, type Hello, type LocalNode } from '../../core/runtime/admission.ts';
@@ -193,7 +192,7 @@ export class Peers {
   }
 
   /** The KEM key to seal a message to; empty for a node that is not a member. */
-  #keyOf(node: string): NodeDescriptor['kem'] {
+  #keyOf(node: string): string {
     return this.#admission.members.get(node)?.kem ?? '';
   }
 
