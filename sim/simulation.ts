@@ -27,8 +27,6 @@ import type { Actor, Internet, OpenRequest, World } from './world/world.ts';
 const SKEW = stream('clock.skew');
 const DRIFT = stream('clock.drift');
 const UPTIME = stream('clock.uptime');
-/** Encoding defeats the caches that nodes share in one process, so only some seeds pay for it. */
-const ENCODES_EVERY = 4;
 /** A supervisor starts a process that ended by itself. */
 const RESTART_US: number = 2 * SECOND;
 
@@ -49,7 +47,6 @@ export class Simulation implements World, Environment {
   readonly crypto: SimCrypto;
   readonly baseUrl: string = BASE_URL;
   readonly digestKey = [1, 2, 3, 4] as const;
-  readonly encodesMessages: boolean;
   readonly hash: KeyedHash;
   readonly nodes: readonly Machine[];
   phase: Phase = 'safety';
@@ -76,7 +73,6 @@ export class Simulation implements World, Environment {
     this.seed = seed;
     this.options = options;
     this.draws = new Draws(seed);
-    this.encodesMessages = seed % ENCODES_EVERY === 1;
     this.#recorder = recorder;
     this.crypto = parts.crypto;
     this.hash = keyedHash(this.digestKey, this.crypto.primitives.sha256);

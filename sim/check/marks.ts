@@ -25,6 +25,7 @@ export const MARKS = {
   'a vector had to be said in full again': 'two nodes remember different things of each other',
   'a page was not the last': 'the vector must not move on such a page',
   'several commits were in flight': 'a read does not wait for the commit before it to finish',
+  'a crash left the vote file behind the database': 'the node has not lost those votes',
   'a crash lost changes': 'what was not durable must not have been shown',
   'a crash fell between commit and answer': 'the client cannot know, and tries again',
   'a crash fell in the middle of a step': 'half of the effects were never carried out',

@@ -20,8 +20,6 @@ export interface Environment {
   readonly network: Network;
   readonly build: Build;
   readonly digestKey: readonly [number, number, number, number];
-  /** Whether messages between nodes pass through JSON in this run. The trace is the same. */
-  readonly encodesMessages: boolean;
   /** Names and indexes of machines, as peers know each other. */
   nodeName(index: number): string;
   nodeIndex(name: string): number;

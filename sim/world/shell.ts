@@ -119,7 +119,7 @@ export class Process {
 
   receive({ from, content }: Message): void {
     if (!('call' in content)) {
-      this.#peers.receive(from, this.#env.encodesMessages ? overTheWire(content) : content);
+      this.#peers.receive(from, overTheWire(content));
       return;
     }
     const { call } = content;

@@ -48,6 +48,8 @@ export class Storage {
   readonly #user: StorageUser;
   /** The disk is working on the first one. */
   readonly #commits: Commit[] = [];
+  /** The latest text for the vote file that is committed but not yet written. */
+  #unwritten: string | undefined;
   #isClosed = false;
 
   constructor(env: Environment, machine: Hardware, user: StorageUser) {
@@ -81,12 +83,15 @@ export class Storage {
   writeVoteFile(text: string, written: () => void): void {
     this.#after(this.#env.options.diskUs, FILE_TIME, () => {
       this.#machine.voteFile.write(text);
+      if (this.#unwritten === text) this.#unwritten = undefined;
       this.#user.whenAwake(written);
     });
   }
 
   close(): void {
     this.#isClosed = true;
+    if (this.#unwritten === undefined) return;
+    this.#env.mark('a crash left the vote file behind the database', this.#machine.index);
   }
 
   #begin(): void {
@@ -100,7 +105,10 @@ export class Storage {
 
   #finish({ changes, committed, reads }: Commit): void {
     const { disk, index: node } = this.#machine;
-    for (const change of changes) disk.apply(change);
+    for (const change of changes) {
+      disk.apply(change);
+      this.#unwritten = change.sidecar ?? this.#unwritten;
+    }
     this.#env.observe({ kind: 'durable', atUs: this.#env.queue.nowUs, node, changes });
     this.#commits.shift();
     if (this.#commits.length > 0) this.#begin();
