@@ -7,8 +7,8 @@ import { X509Certificate } from 'node:crypto';
 import { subjectParts } from '../crypto/subject.ts';
 import { readCertificates } from '../files/credentials.ts';
 import { quote } from './error.ts';
-import type { Violation } from './relations.ts';
 import type { Config } from './setting/config.ts';
+import type { Violation } from './violation.ts';
 
 /** The parts of the name, as the file and as certificates call them. */
 const PARTS = [

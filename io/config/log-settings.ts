@@ -6,9 +6,9 @@ import { dirname, join, resolve } from 'node:path';
 import { readTrustAnchorId } from '../../core/issuance-log/trust-anchor.ts';
 import { quote } from './error.ts';
 import type { Path } from './locate.ts';
-import type { Violation } from './relations.ts';
 import type { Config } from './setting/config.ts';
 import { MTC } from './setting/schema-issuing.ts';
+import type { Violation } from './violation.ts';
 
 /** Object identifiers that begin so are registered elsewhere than with IANA's enterprise numbers. */
 const ELSEWHERE = /^[0-2]\./;

@@ -1,8 +1,8 @@
 // What must hold between the settings of [notices], and of [email_challenge]: a mail has a way, a sender
 // and a reader.
 
-import type { Violation } from './relations.ts';
 import type { Config } from './setting/config.ts';
+import type { Violation } from './violation.ts';
 
 export function noticeViolations({ notices }: Config): readonly Violation[] {
   const { smtpUrl, mailFrom, mailTo } = notices;

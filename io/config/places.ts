@@ -4,8 +4,8 @@
 
 import { type ConfigError, type Fault, pointAt } from './error.ts';
 import { indexToml, type Path, type Span, type TomlIndex } from './locate.ts';
-import type { Violation } from './relations.ts';
 import { visibleOffsets } from './secrets.ts';
+import type { Violation } from './violation.ts';
 
 export class Places {
   readonly #text: string;

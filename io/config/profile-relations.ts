@@ -5,8 +5,8 @@
 import { MTC_PROFILE } from '../../core/contract/profile.ts';
 import { quote } from './error.ts';
 import type { Path } from './locate.ts';
-import type { Violation } from './relations.ts';
 import type { Config, ProfileConfig } from './setting/config.ts';
+import type { Violation } from './violation.ts';
 
 const DAY_SECS = 86_400;
 /** Whoever has a stolen key can use it for so long; public CAs go no further either. */

@@ -9,7 +9,7 @@ import { completeConfig, type Draft } from './derived.ts';
 import { type ConfigError, type Fault, quote } from './error.ts';
 import { MAX_DEPTH, type Path } from './locate.ts';
 import { Places } from './places.ts';
-import { type Violation, violations } from './relations.ts';
+import { violations } from './relations.ts';
 import { describeSource, parseSource, readSecret, type WantedSecrets } from './secret-source.ts';
 import { isSecret } from './secrets.ts';
 import type { Config, ExternalSecret } from './setting/config.ts';
@@ -24,6 +24,7 @@ import {
 } from './setting/setting.ts';
 import { syntaxFix } from './syntax-fix.ts';
 import { describeUnknownKey } from './unknown-key.ts';
+import type { Violation } from './violation.ts';
 
 /** Characters of a line, from a syntax error on, by which its fix is chosen. */
 const SHOWN_TO_FIX = 200;

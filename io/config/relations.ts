@@ -21,13 +21,7 @@ import {
 import type { Config, GossipConfig } from './setting/config.ts';
 import { enforcesTls } from './setting/database-url.ts';
 import { SERVER } from './setting/schema-front.ts';
-
-export interface Violation {
-  /** Every setting involved. The first that the file names is the one that is pointed at. */
-  readonly paths: readonly Path[];
-  readonly message: string;
-  readonly fix: string;
-}
+import type { Violation } from './violation.ts';
 
 type Relation = (config: Config) => readonly Violation[];
 

@@ -14,9 +14,9 @@ import { logWarnings } from './log-settings.ts';
 import { withoutSettings } from './openings.ts';
 import { Places } from './places.ts';
 import { profileWarnings } from './profile-relations.ts';
-import type { Violation } from './relations.ts';
 import { parseListenAddress } from './setting/address.ts';
 import type { CaConfig, Config } from './setting/config.ts';
+import type { Violation } from './violation.ts';
 
 const WARNINGS: readonly ((config: Config) => readonly Violation[])[] = [
   wayToServer,

@@ -4,7 +4,13 @@
 
 import { randomInt } from 'node:crypto';
 import { connect, type Socket } from 'node:net';
-import type { CaaProperty } from './resolver.ts';
+
+/** One CAA property (RFC 8659 §4.1); the tag is in lower case. */
+export interface CaaProperty {
+  readonly critical: boolean;
+  readonly tag: string;
+  readonly value: string;
+}
 
 const CAA = 257;
 const NAME_ERROR = 3;

@@ -8,8 +8,8 @@ import type {
   ValidationResult,
 } from '../../core/contract/validation.ts';
 import { caaRefusal } from './caa.ts';
+import type { CaaProperty } from './caa-answer.ts';
 import type { ValidationLimits } from './limits.ts';
-import type { CaaProperty } from './resolver.ts';
 import { ChallengeWorld, expectFailure, SHORT } from './testing/challenge-world.ts';
 
 const world = new ChallengeWorld();

@@ -6,10 +6,11 @@
 import { domainOf } from '../../core/contract/mail-address.ts';
 import type { CaaQuestion } from '../../core/contract/validation.ts';
 import type { Attempt } from './attempt.ts';
+import type { CaaProperty } from './caa-answer.ts';
 import { quoted, refused } from './failure.ts';
 import { isSameAccount, parseIssueValue, valuesOf } from './issue-value.ts';
 import type { ValidationLimits } from './limits.ts';
-import type { CaaProperty, Resolver } from './resolver.ts';
+import type { Resolver } from './resolver.ts';
 
 /** Properties that need not stop us when critical: those that restrict, and those that cannot. */
 const KNOWN_TAGS: ReadonlySet<string> = new Set([

@@ -9,18 +9,11 @@ import { promises as dns } from 'node:dns';
 import { canonicalIp } from '../../core/contract/ip-address.ts';
 import { ownValue } from '../../core/lib/json.ts';
 import { parseHostPort } from '../config/setting/address.ts';
-import { askForCaa } from './caa-answer.ts';
+import { askForCaa, type CaaProperty } from './caa-answer.ts';
 import { cleaned, errorCode, failed, ProbeFailure, reasonOf } from './failure.ts';
 import { FileStamp, HOSTS_FILE, HostsFile } from './hosts-file.ts';
 import type { ValidationLimits } from './limits.ts';
 import { isLoopbackHost, ownAddresses } from './own-addresses.ts';
-
-/** One CAA property (RFC 8659 §4.1); the tag is in lower case. */
-export interface CaaProperty {
-  readonly critical: boolean;
-  readonly tag: string;
-  readonly value: string;
-}
 
 /** A server has answered that there is none. */
 export class NoSuchRecord extends ProbeFailure {}

@@ -17,12 +17,18 @@ import { entriesFor } from '../issuance-log/certificate-proof.ts';
 import { readCheckpoint } from '../issuance-log/checkpoint.ts';
 import { readNote } from '../issuance-log/note.ts';
 import { widthIn } from '../issuance-log/resources.ts';
-import type { CosignerStatus } from '../node/cosigners.ts';
 import { findCertificates, serialIn } from '../records/certificates.ts';
 import { attempt } from '../x509/refusal.ts';
 import { json } from './answer.ts';
 import { type Route, route, type ServerSide } from './route.ts';
-import { LOG_CERTIFICATES, LOG_STATUS, LOG_TILE } from './schemas/log.ts';
+import {
+  type KnownCertificate,
+  type KnownEntry,
+  LOG_CERTIFICATES,
+  LOG_STATUS,
+  LOG_TILE,
+  type LogStatus,
+} from './schemas/log.ts';
 import { found } from './search.ts';
 
 const PAGE = 500;
@@ -30,53 +36,6 @@ const PAGE = 500;
 const SHOWN = 20;
 const NOT_SEARCHED = { certificates: null, isTruncated: false };
 const NO_LOG = refusal('not_enabled', 'this node has no issuance log', 'set [mtc] enabled = true');
-
-/** A certificate that should be in the log. */
-export interface KnownCertificate {
-  readonly serial: string;
-  readonly notBeforeMs: number;
-  /** Of its entry, in base64: of each that it can have. None if the certificate cannot be read. */
-  readonly hashes: readonly string[];
-}
-
-/** This node keeps no log, or cannot now; `fault`: why. */
-export interface NoLog {
-  readonly isOn: false;
-  readonly fault: string | null;
-}
-
-/** How the log stands on this node. */
-export interface LogStatus extends NodeLogStatus {
-  readonly isOn: true;
-  /** The newest checkpoint; null while there is none. */
-  readonly signed: {
-    readonly size: number;
-    readonly hash: string;
-    readonly atMs: number | null;
-  } | null;
-  readonly cosigners: readonly CosignerStatus[];
-  /** What was looked for; null if nothing was. */
-  readonly certificates: readonly PlacedCertificate[] | null;
-  /** More certificates match than are listed. */
-  readonly isTruncated: boolean;
-}
-
-interface PlacedCertificate {
-  readonly serial: string;
-  readonly names: readonly string[];
-  readonly notBeforeMs: number;
-  /** Of its entry, counted from 0; null: the log has yet to take it in. */
-  readonly place: number | null;
-}
-
-/** What stands at a place of the log. */
-export interface KnownEntry {
-  readonly serial: string;
-  /** DER in base64; null where this node does not have the certificate any more. */
-  readonly der: string | null;
-  /** In base64. */
-  readonly entry: string;
-}
 
 export const LOG_ROUTES: readonly Route[] = [
   route({

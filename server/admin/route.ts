@@ -14,7 +14,7 @@ import type { CosignerStatus } from '../node/cosigners.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import type { Reloaded } from '../node/live-config.ts';
 import type { Authorities } from '../node/policy.ts';
-import type { StatisticsDesk } from '../records/statistics.ts';
+import type { StatisticsService } from '../records/statistics.ts';
 import type { Returns } from './schema.ts';
 import type { Shape, Values } from './shape.ts';
 
@@ -63,7 +63,7 @@ export interface ServerSide {
   readonly config: () => Config;
   /** The database of the node, beside the node. */
   readonly reader: Reader;
-  readonly statistics: StatisticsDesk;
+  readonly statistics: StatisticsService;
   readonly authorities: Authorities;
   /** Of Akamu. */
   readonly version: string;

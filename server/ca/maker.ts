@@ -30,7 +30,6 @@ import {
   wholeSecond,
 } from './profile.ts';
 import { CRL_LABEL, signRootList } from './root-list.ts';
-import type { LaterFile } from './succession.ts';
 
 /** What comes in through the door: time and randomness. */
 export interface CaDoor {
@@ -43,6 +42,13 @@ export interface CaDoor {
   readonly lineage?: Lineage;
   /** What was signed for this CA since its files were made. */
   readonly later?: readonly LaterFile[];
+}
+
+/** A certificate signed after the CA's files were created, as `CaFile` stores it. */
+export interface LaterFile {
+  readonly atMs: number;
+  readonly pem: string;
+  readonly key?: string;
 }
 
 /** An issuer and the certificates above it, lowest first, as far as they are known. */

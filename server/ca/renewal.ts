@@ -15,10 +15,10 @@ import { isSelfIssued } from './chain.ts';
 import { belongsTogether, certificatesIn, readKeyFile } from './checks.ts';
 import { type CaConfig, CaError, caPaths } from './config.ts';
 import { loadIfPresent } from './files.ts';
-import { type CaDoor, lifetimeMs, rootAddresses } from './maker.ts';
+import { type CaDoor, type LaterFile, lifetimeMs, rootAddresses } from './maker.ts';
 import { planIntermediate, planRoot, positiveSerial, wholeSecond } from './profile.ts';
 import { CRL_LABEL, signRootList } from './root-list.ts';
-import { type LaterFile, type Succession, sealKey, succession } from './succession.ts';
+import { type Succession, sealKey, succession } from './succession.ts';
 
 /** A CA as it stands, and the one above it, whose key is at hand. */
 export interface Ceremony {

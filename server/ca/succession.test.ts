@@ -13,8 +13,8 @@ import { parseCertificate } from '../x509/certificate.ts';
 import { generateCaKey } from '../x509/keys.ts';
 import { type OpenedCa, openCa } from './ca.ts';
 import { type CaConfig, CaError } from './config.ts';
+import type { LaterFile } from './maker.ts';
 import { beginCeremony, renewRoot, signIssuer, signList } from './renewal.ts';
-import type { LaterFile } from './succession.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);
 const YEAR_MS = 365 * 86_400_000;

@@ -14,15 +14,8 @@ import { attempt } from '../x509/refusal.ts';
 import { isSelfIssued, isSignedBy } from './chain.ts';
 import { chainDoubts, type Doubt } from './chain-doubts.ts';
 import { belongsTogether, certificatesIn } from './checks.ts';
-import type { CaFiles } from './maker.ts';
+import type { CaFiles, LaterFile } from './maker.ts';
 import { isNextList, rootListIn } from './root-list.ts';
-
-/** What was signed later, as `CaFile` has it. */
-export interface LaterFile {
-  readonly atMs: number;
-  readonly pem: string;
-  readonly key?: string;
-}
 
 export interface Heir {
   /** Tells heirs of one CA apart. */

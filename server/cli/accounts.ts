@@ -7,7 +7,7 @@ import type { BindingItem } from '../records/bindings.ts';
 import type { OrderDetails, OrderItem } from '../records/orders.ts';
 import { ACCOUNT_STATES, ORDER_STATES } from '../records/states.ts';
 import { askAdmin } from './admin-client.ts';
-import { EXIT, type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import {
   dayOf,
   facts,
@@ -27,24 +27,24 @@ interface Made {
   readonly state: string;
 }
 
-export async function listAccounts(values: OptionValues, world: World): Promise<ExitCode> {
+export async function listAccounts(values: OptionValues, context: Context): Promise<ExitCode> {
   const fault = stateFault(values, ACCOUNT_STATES);
-  if (fault !== undefined) return misused(world, `akamu account list: ${fault}`);
+  if (fault !== undefined) return misused(context, `akamu account list: ${fault}`);
   const query = given(values, ['contact', 'key', 'state']);
   const titles = ['ID', 'CREATED', 'STATE', 'CONTACT'];
-  return list<AccountItem>('account', '/admin/accounts', query, titles, values, world, (item) => {
+  return list<AccountItem>('account', '/admin/accounts', query, titles, values, context, (item) => {
     return [item.id, dayOf(item.createdMs), item.state, item.contact.map(plainContact).join(', ')];
   });
 }
 
-export async function listOrders(values: OptionValues, world: World): Promise<ExitCode> {
+export async function listOrders(values: OptionValues, context: Context): Promise<ExitCode> {
   const fault = stateFault(values, ORDER_STATES);
-  if (fault !== undefined) return misused(world, `akamu order list: ${fault}`);
+  if (fault !== undefined) return misused(context, `akamu order list: ${fault}`);
   const query = given(values, ['name', 'account', 'state']);
   // The last column is cut at the end of the line, so the reason for a failure goes before the names.
   const isFailed = query['state'] === 'invalid';
   const titles = isFailed ? ['ID', 'REASON', 'NAMES'] : ['ID', 'CREATED', 'STATE', 'NAMES'];
-  return list<OrderItem>('order', '/admin/orders', query, titles, values, world, (item) => {
+  return list<OrderItem>('order', '/admin/orders', query, titles, values, context, (item) => {
     const { id, failure } = item;
     const names = item.names.join(', ');
     if (isFailed) return [id, failure?.words ?? 'expired or deactivated', names];
@@ -53,19 +53,19 @@ export async function listOrders(values: OptionValues, world: World): Promise<Ex
   });
 }
 
-export function listKeys(values: OptionValues, world: World): Promise<ExitCode> {
+export function listKeys(values: OptionValues, context: Context): Promise<ExitCode> {
   const titles = ['KEY ID', 'CREATED', 'STATE', 'ACCOUNT'];
-  return list<BindingItem>('eab', '/admin/eab', {}, titles, values, world, (item) => {
+  return list<BindingItem>('eab', '/admin/eab', {}, titles, values, context, (item) => {
     const created = item.createdMs === null ? '-' : dayOf(item.createdMs);
     return [item.kid, created, item.state, item.account ?? ''];
   });
 }
 
-export function showAccount(values: OptionValues, world: World): Promise<ExitCode> {
-  return withConfig('akamu account show', values, world, async (server) => {
+export function showAccount(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu account show', values, context, async (server) => {
     const id = encodeURIComponent(textOption(values, 'ID')!);
     const answer = await askAdmin(server, 'GET', `/admin/accounts/${id}`);
-    show(values, world, read<AccountDetails>(answer, 'thumbprint'), (account) => {
+    show(values, context, read<AccountDetails>(answer, 'thumbprint'), (account) => {
       return facts([
         ['account', account.id],
         ['state', account.state],
@@ -80,11 +80,11 @@ export function showAccount(values: OptionValues, world: World): Promise<ExitCod
   });
 }
 
-export function showOrder(values: OptionValues, world: World): Promise<ExitCode> {
-  return withConfig('akamu order show', values, world, async (server) => {
+export function showOrder(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu order show', values, context, async (server) => {
     const id = encodeURIComponent(textOption(values, 'ID')!);
     const answer = await askAdmin(server, 'GET', `/admin/orders/${id}`);
-    show(values, world, read<OrderDetails>(answer, 'authorizations'), (order) => {
+    show(values, context, read<OrderDetails>(answer, 'authorizations'), (order) => {
       const { failure, profile = null } = order;
       return facts([
         ['failed', failure && `${failure.words}: ${failure.detail}`],
@@ -107,12 +107,12 @@ export function showOrder(values: OptionValues, world: World): Promise<ExitCode>
   });
 }
 
-export function createKey(values: OptionValues, world: World): Promise<ExitCode> {
-  return withConfig('akamu eab create', values, world, async (server) => {
+export function createKey(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu eab create', values, context, async (server) => {
     const kid = textOption(values, 'kid');
     const body = { ...(kid !== undefined && { kid }), shared: values.has('shared') };
     const made = read<Made>(await askAdmin(server, 'POST', '/admin/eab', body), 'secret');
-    show(values, world, made, ({ kid: id, secret }) => {
+    show(values, context, made, ({ kid: id, secret }) => {
       return facts([
         ['key ID', id],
         ['HMAC key', secret],
@@ -120,7 +120,7 @@ export function createKey(values: OptionValues, world: World): Promise<ExitCode>
     });
     if (values.has('json')) return;
     const whom = made.state === 'shared' ? 'any number of accounts' : 'one account';
-    world.tell(
+    context.tell(
       `This key can register ${whom}, on any node.\nSave the HMAC key now: it will not be ` +
         'shown again.\n',
     );
@@ -133,14 +133,14 @@ async function list<T>(
   query: Query,
   titles: readonly string[],
   values: OptionValues,
-  world: World,
+  context: Context,
   rowOf: (item: T) => readonly string[],
 ): Promise<ExitCode> {
   const command = `akamu ${what} list`;
-  const limit = limitIn(command, values, world);
+  const limit = limitIn(command, values, context);
   if (limit === undefined) return EXIT.usage;
-  return withConfig(command, values, world, async (server) => {
-    showFound(values, world, await fetchFound<T>(server, path, query, limit), titles, rowOf);
+  return withConfig(command, values, context, async (server) => {
+    showFound(values, context, await fetchFound<T>(server, path, query, limit), titles, rowOf);
   });
 }
 

@@ -10,7 +10,7 @@ import { systemError } from '../../io/files/operator-file.ts';
 import { firstOf, plainJson, printable } from '../../io/printable.ts';
 import type { AuditLine } from '../records/audit.ts';
 import { AdminFailure, type AskedServer, askAdmin } from './admin-client.ts';
-import { EXIT, type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { folded } from './layout.ts';
 import { read, withConfig } from './server-command.ts';
 
@@ -36,13 +36,13 @@ interface Verdict {
   readonly faults: readonly string[];
 }
 
-export function showAudit(values: OptionValues, world: World): Promise<ExitCode> {
+export function showAudit(values: OptionValues, context: Context): Promise<ExitCode> {
   const limit = Number(textOption(values, 'limit') ?? LINES);
   if (!Number.isInteger(limit) || limit < 1) {
-    world.tell('akamu audit list: --limit must be a positive integer\n');
+    context.tell('akamu audit list: --limit must be a positive integer\n');
     return Promise.resolve(EXIT.usage);
   }
-  return withConfig('akamu audit list', values, world, async (config) => {
+  return withConfig('akamu audit list', values, context, async (config) => {
     const query = new URLSearchParams({ limit: String(Math.min(limit, PAGE)) });
     for (const word of textOption(values, 'text')?.split(' ') ?? []) query.append('text', word);
     const since = textOption(values, 'since');
@@ -51,35 +51,35 @@ export function showAudit(values: OptionValues, world: World): Promise<ExitCode>
     if (node !== undefined) query.set('node', await wholeId(config, node));
     let left = limit;
     let isMore = false;
-    for (let next: string | null = ''; next !== null && left > 0 && world.isRead(); ) {
+    for (let next: string | null = ''; next !== null && left > 0 && context.isRead(); ) {
       if (next !== '') query.set('after', next);
       const answer = await askAdmin(config, 'GET', `/admin/audit?${query}`);
       const page = read<{ items: readonly AuditLine[]; next: string | null }>(answer, 'items');
       const items = page.items.slice(0, left);
       for (const item of items)
-        world.print(
-          `${values.has('json') ? plainJson(item) : folded(textOf(item), world.isTerminal)}\n`,
+        context.print(
+          `${values.has('json') ? plainJson(item) : folded(textOf(item), context.isTerminal)}\n`,
         );
       left -= items.length;
       next = page.next;
       isMore = next !== null || items.length < page.items.length;
     }
-    if (left === limit && !values.has('json')) world.tell('no results\n');
+    if (left === limit && !values.has('json')) context.tell('no results\n');
     if (left === 0 && isMore)
-      world.tell(`showing the first ${limit} entries; use --limit to see more\n`);
+      context.tell(`showing the first ${limit} entries; use --limit to see more\n`);
   });
 }
 
 /** Exits with 1 when a chain is broken. No server is asked about a file. */
-export async function verifyAudit(values: OptionValues, world: World): Promise<ExitCode> {
+export async function verifyAudit(values: OptionValues, context: Context): Promise<ExitCode> {
   const file = textOption(values, 'file');
   if (file !== undefined) {
     const verdicts = ofFile(readLines(file));
-    return tell(verdicts, values, world, `${printable(file)} is empty`);
+    return tell(verdicts, values, context, `${printable(file)} is empty`);
   }
   let isSound: ExitCode = EXIT.ok;
-  const code = await withConfig('akamu audit verify', values, world, async (config) => {
-    isSound = tell(await ofNodes(config), values, world, 'there is no audit log yet');
+  const code = await withConfig('akamu audit verify', values, context, async (config) => {
+    isSound = tell(await ofNodes(config), values, context, 'there is no audit log yet');
   });
   return code === EXIT.ok ? isSound : code;
 }
@@ -87,16 +87,16 @@ export async function verifyAudit(values: OptionValues, world: World): Promise<E
 function tell(
   verdicts: readonly Verdict[],
   values: OptionValues,
-  world: World,
+  context: Context,
   nothing: string,
 ): ExitCode {
-  if (values.has('json')) world.print(`${plainJson(verdicts)}\n`);
+  if (values.has('json')) context.print(`${plainJson(verdicts)}\n`);
   else {
     for (const verdict of verdicts) {
-      world.print(`${folded(verdictText(verdict), world.isTerminal)}\n`);
+      context.print(`${folded(verdictText(verdict), context.isTerminal)}\n`);
     }
   }
-  if (verdicts.length === 0) world.tell(`${nothing}\n`);
+  if (verdicts.length === 0) context.tell(`${nothing}\n`);
   return verdicts.every(({ faults }) => faults.length === 0) ? EXIT.ok : EXIT.failure;
 }
 

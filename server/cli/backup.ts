@@ -7,7 +7,7 @@ import { readTextFile } from '../../io/files/operator-file.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { backUp, restore } from '../node/backup.ts';
 import { databasePlace } from '../node/store.ts';
-import { type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { requireThisHost } from './remote.ts';
 import { show, withConfig } from './server-command.ts';
 
@@ -15,27 +15,27 @@ const BYTES_PER_MIB = 1_048_576;
 /** A stolen backup can be attacked offline. Restoring accepts any length, for older backups. */
 const MIN_PASSPHRASE_LENGTH = 12;
 
-export async function saveBackup(values: OptionValues, world: World): Promise<ExitCode> {
+export async function saveBackup(values: OptionValues, context: Context): Promise<ExitCode> {
   const file = textOption(values, 'FILE')!;
-  return withNode('akamu backup', values, world, async (config) => {
+  return withNode('akamu backup', values, context, async (config) => {
     requirePlace(file, values.has('force'));
     const passphrase = passphraseOf(values);
     if (passphrase !== undefined) requireLength(passphrase);
     await backUp(config, file, passphrase);
     const what = passphrase === undefined ? '' : ' and the CA files';
     const saved = { file, database: databasePlace(config.database), bytes: statSync(file).size };
-    show(values, world, saved, ({ bytes, database }) => {
+    show(values, context, saved, ({ bytes, database }) => {
       const size = (bytes / BYTES_PER_MIB).toFixed(1);
       return `saved ${database}${what} to ${file} (${size} MiB)\n`;
     });
   });
 }
 
-export async function restoreBackup(values: OptionValues, world: World): Promise<ExitCode> {
+export async function restoreBackup(values: OptionValues, context: Context): Promise<ExitCode> {
   const file = textOption(values, 'FILE')!;
-  return withNode('akamu restore', values, world, async (config) => {
+  return withNode('akamu restore', values, context, async (config) => {
     const restored = await restore(config, file, passphraseOf(values), values.has('force'));
-    show(values, world, restored, ({ records, files, before }) => {
+    show(values, context, restored, ({ records, files, before }) => {
       const lines = [`restored ${records} records to ${databasePlace(config.database)}`];
       for (const each of files) lines.push(`restored ${each}`);
       if (before !== undefined) lines.push(`the previous database was kept as ${before}`);
@@ -46,11 +46,11 @@ export async function restoreBackup(values: OptionValues, world: World): Promise
 
 /** Runs with the configuration of the node of this host. No server is asked. */
 function withNode(
-  ...[command, values, world, run]: Parameters<typeof withConfig>
+  ...[command, values, context, run]: Parameters<typeof withConfig>
 ): Promise<ExitCode> {
-  requireThisHost(values, world.env);
+  requireThisHost(values, context.env);
   const local = new Map([...values].filter(([name]) => name !== 'server'));
-  return withConfig(command, local, { ...world, env: {} }, run, 'database');
+  return withConfig(command, local, { ...context, env: {} }, run, 'database');
 }
 
 function requirePlace(file: string, isForced: boolean): void {

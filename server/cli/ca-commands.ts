@@ -5,7 +5,7 @@
 import { nearest } from '../../core/lib/suggest.ts';
 import { REVOCATION_REASONS, reasonName } from '../../core/object/revocation-reason.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
-import { type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { misused, SERIAL_DIGITS, serialFrom } from './found.ts';
 import { read, show, withConfig } from './server-command.ts';
 
@@ -35,19 +35,19 @@ const MAX_SERIAL_BYTES = 20;
 const MIN_WHOLE_DIGITS = 28;
 
 /** Revokes a certificate. */
-export async function revokeCertificate(values: OptionValues, world: World): Promise<ExitCode> {
+export async function revokeCertificate(values: OptionValues, context: Context): Promise<ExitCode> {
   const text = textOption(values, 'SERIAL')!;
   const given = serialOf(text);
   const reason = reasonOf(textOption(values, 'reason') ?? 'unspecified');
   if (given === undefined) {
     return misused(
-      world,
+      context,
       'akamu revoke: SERIAL must be a hex number of at most 20 bytes; find it with akamu ' +
         'cert list or openssl x509 -serial',
     );
   }
-  if (typeof reason === 'string') return misused(world, `akamu revoke: ${reason}`);
-  return withConfig('akamu revoke', values, world, async (config) => {
+  if (typeof reason === 'string') return misused(context, `akamu revoke: ${reason}`);
+  return withConfig('akamu revoke', values, context, async (config) => {
     const digits = digitsOf(text);
     const isPart = digits.length >= SERIAL_DIGITS && digits.length < MIN_WHOLE_DIGITS;
     const serial = (isPart ? await serialFrom(config, digits) : undefined) ?? given;
@@ -59,31 +59,31 @@ export async function revokeCertificate(values: OptionValues, world: World): Pro
         throw new AdminFailure(`certificate not found; ${fix}`);
       },
     );
-    show(values, world, read<Revoked>(answer, 'serial'), revokedText, world.tell);
+    show(values, context, read<Revoked>(answer, 'serial'), revokedText, context.tell);
   });
 }
 
 /** Deactivates an account (RFC 8555 §7.3.6). */
-export async function deactivateAccount(values: OptionValues, world: World): Promise<ExitCode> {
+export async function deactivateAccount(values: OptionValues, context: Context): Promise<ExitCode> {
   const id = textOption(values, 'ID')!;
-  return withConfig('akamu account deactivate', values, world, async (config) => {
+  return withConfig('akamu account deactivate', values, context, async (config) => {
     const path = `/admin/accounts/${encodeURIComponent(id)}/deactivate`;
     const answer = await askAdmin(config, 'POST', path, {});
-    show(values, world, read<Deactivated>(answer, 'account'), deactivatedText, world.tell);
+    show(values, context, read<Deactivated>(answer, 'account'), deactivatedText, context.tell);
   });
 }
 
 /** Withdraws an external account key. */
-export async function revokeKey(values: OptionValues, world: World): Promise<ExitCode> {
+export async function revokeKey(values: OptionValues, context: Context): Promise<ExitCode> {
   const kid = textOption(values, 'KID')!;
-  return withConfig('akamu eab revoke', values, world, async (config) => {
+  return withConfig('akamu eab revoke', values, context, async (config) => {
     const answer = await askAdmin(
       config,
       'POST',
       `/admin/eab/${encodeURIComponent(kid)}/revoke`,
       {},
     );
-    show(values, world, read<Withdrawn>(answer, 'kid'), withdrawnText, world.tell);
+    show(values, context, read<Withdrawn>(answer, 'kid'), withdrawnText, context.tell);
   });
 }
 

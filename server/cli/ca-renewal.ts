@@ -9,6 +9,7 @@ import { toPem } from '../../io/files/pem.ts';
 import { readCertFile } from '../ca/checks.ts';
 import { CaError, caPaths, type CaConfig as PlainCaConfig } from '../ca/config.ts';
 import { replaceFile } from '../ca/durable-files.ts';
+import type { LaterFile } from '../ca/maker.ts';
 import {
   beginCeremony,
   type Ceremony,
@@ -17,13 +18,12 @@ import {
   signIssuer,
   signList,
 } from '../ca/renewal.ts';
-import type { LaterFile } from '../ca/succession.ts';
 import { implausible } from '../host/build-date.ts';
 import { plainConfig } from '../node/authorities.ts';
 import type { Issuer } from '../x509/issuer.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
 import { reasonOf, serialOf } from './ca-commands.ts';
-import { type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { SERIAL_DIGITS } from './found.ts';
 import { read, show, withConfig } from './server-command.ts';
 
@@ -39,8 +39,8 @@ interface Renewed {
 }
 
 /** Signs the next issuing certificate, and the next one of the root where that would end first. */
-export function renewCa(values: OptionValues, world: World): Promise<ExitCode> {
-  return withCa('akamu ca renew', values, world, async (setting) => {
+export function renewCa(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withCa('akamu ca renew', values, context, async (setting) => {
     const { config, ca, isDown } = setting;
     const hasNewKey = values.has('new-key');
     const door = { nowMs: Date.now(), random: (length: number) => randomBytes(length) };
@@ -58,13 +58,13 @@ export function renewCa(values: OptionValues, world: World): Promise<ExitCode> {
     if (isRoot && hasKeyOf(rootCert, ceremony.root)) replaceFile(rootCert, root);
     if (isDown) {
       const file = writeFiles(plain, ceremony, pem, list);
-      show<Renewed>(values, world, { ...renewed, file }, renewedText);
+      show<Renewed>(values, context, { ...renewed, file }, renewedText);
       return;
     }
     if (isRoot) await hand(config, ca, { pem: root });
     await hand(config, ca, { pem, ...(key !== undefined && { key }) });
     await hand(config, ca, { pem: list });
-    show<Renewed>(values, world, renewed, renewedText);
+    show<Renewed>(values, context, renewed, renewedText);
   });
 }
 
@@ -97,9 +97,9 @@ function writeFiles(plain: PlainCaConfig, ceremony: Ceremony, pem: string, list:
 }
 
 /** Signs the next revocation list of the root. */
-export function renewRootList(values: OptionValues, world: World): Promise<ExitCode> {
+export function renewRootList(values: OptionValues, context: Context): Promise<ExitCode> {
   const command = 'akamu ca root-list';
-  return withCa(command, values, world, async ({ config, ca, ceremony, isDown, issuers }) => {
+  return withCa(command, values, context, async ({ config, ca, ceremony, isDown, issuers }) => {
     if (isDown) throw new AdminFailure('publishing the CRL needs a running server; start it first');
     const text = textOption(values, 'revoke');
     const given = text === undefined ? undefined : serialOf(text);
@@ -117,14 +117,14 @@ export function renewRootList(values: OptionValues, world: World): Promise<ExitC
     await hand(config, ca, { pem: signList(ceremony, nowMs, revoked) });
     const before = ceremony.whole.files.rootList?.revoked ?? [];
     const serials = [...new Set([...before, ...revoked].map((entry) => entry.serial))];
-    show(values, world, { ca: ca.id, revoked: serials }, (answer) => {
+    show(values, context, { ca: ca.id, revoked: serials }, (answer) => {
       const what = answer.revoked.length === 0 ? 'none' : answer.revoked.join(', ');
       return `published a new root CRL for CA ${answer.ca}; revoked: ${what}\n`;
     });
     if (serial === undefined || issuers.includes(serial)) return;
     // It may be that of another CA below the same root, which nobody here knows.
     const own = issuers.join(', ');
-    world.tell(
+    context.tell(
       `warning: ${serial} is not an intermediate certificate of CA ${ca.id}, which has: ${own}\n`,
     );
   });
@@ -143,10 +143,10 @@ interface Setting {
 function withCa(
   command: string,
   values: OptionValues,
-  world: World,
+  context: Context,
   run: (setting: Setting) => Promise<void>,
 ): Promise<ExitCode> {
-  return withConfig(command, values, world, async (config) => {
+  return withConfig(command, values, context, async (config) => {
     const id = textOption(values, 'ca');
     const ca = config.ca.find((each) => (id === undefined ? each.isDefault : each.id === id));
     if (ca === undefined) throw new AdminFailure(`no CA with the ID "${id}" in the config file`);

@@ -5,12 +5,12 @@ import { DAY_MS } from '../../core/lib/time.ts';
 import type { CaList } from '../admin/authorities.ts';
 import type { CaDetails, ChainCertificate, Endpoint } from '../records/authorities.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
-import { type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { dayOf, facts } from './found.ts';
 import { read, show, withConfig } from './server-command.ts';
 
-export function showCa(values: OptionValues, world: World): Promise<ExitCode> {
-  return withConfig('akamu ca show', values, world, async (server) => {
+export function showCa(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu ca show', values, context, async (server) => {
     const { items } = read<CaList>(await askAdmin(server, 'GET', '/admin/ca'), 'items');
     const wanted = textOption(values, 'ca');
     const ca = items.find(({ id }) => wanted === undefined || id === wanted);
@@ -19,7 +19,7 @@ export function showCa(values: OptionValues, world: World): Promise<ExitCode> {
       const fix = ids === '' ? 'ask an administrator for access to one' : `choose one of: ${ids}`;
       throw new AdminFailure(`no such CA; ${fix}`);
     }
-    show(values, world, ca, (shown) => caText(shown, Date.now()));
+    show(values, context, ca, (shown) => caText(shown, Date.now()));
   });
 }
 

@@ -8,7 +8,7 @@ import type { CertificateDetails, CertificateItem } from '../records/certificate
 import { CERTIFICATE_STATES } from '../records/states.ts';
 import { AdminFailure, type AskedServer, askAdmin, requireAllowed } from './admin-client.ts';
 import { digitsOf, reasonOf } from './ca-commands.ts';
-import { EXIT, type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import {
   dayOf,
   type Found,
@@ -33,49 +33,52 @@ const MAX_REVOKED = 10_000;
 const PREVIEW = 20;
 const AT_ONCE = 8;
 
-export async function listCertificates(values: OptionValues, world: World): Promise<ExitCode> {
+export async function listCertificates(values: OptionValues, context: Context): Promise<ExitCode> {
   const command = 'akamu cert list';
-  const limit = limitIn(command, values, world);
+  const limit = limitIn(command, values, context);
   const query = queryOf(values);
-  if (typeof query === 'string') return misused(world, `${command}: ${query}`);
+  if (typeof query === 'string') return misused(context, `${command}: ${query}`);
   if (limit === undefined) return EXIT.usage;
-  return withConfig(command, values, world, async (server) => {
+  return withConfig(command, values, context, async (server) => {
     const found = await fetchFound<CertificateItem>(server, '/admin/certs', query, limit);
-    showFound(values, world, found, TITLES, rowOf);
+    showFound(values, context, found, TITLES, rowOf);
   });
 }
 
-export async function showCertificate(values: OptionValues, world: World): Promise<ExitCode> {
+export async function showCertificate(values: OptionValues, context: Context): Promise<ExitCode> {
   const serial = beginningOf(textOption(values, 'SERIAL')!);
   if (serial === undefined) {
     return misused(
-      world,
+      context,
       'akamu cert show: SERIAL must be a hex serial number, or a prefix of one',
     );
   }
-  return withConfig('akamu cert show', values, world, async (server) => {
+  return withConfig('akamu cert show', values, context, async (server) => {
     const whole = await serialFrom(server, serial);
     if (whole === undefined) throw new AdminFailure('certificate not found');
     const answer = await askAdmin(server, 'GET', `/admin/certs/${whole}`);
-    show(values, world, read<CertificateDetails>(answer, 'pem'), textOf);
+    show(values, context, read<CertificateDetails>(answer, 'pem'), textOf);
   });
 }
 
 /** Revokes all that the options find, once somebody has seen them and agreed. */
-export async function revokeCertificates(values: OptionValues, world: World): Promise<ExitCode> {
+export async function revokeCertificates(
+  values: OptionValues,
+  context: Context,
+): Promise<ExitCode> {
   const command = 'akamu cert revoke';
   const query = queryOf(values);
   const reason = reasonOf(textOption(values, 'reason') ?? 'unspecified');
-  if (typeof query === 'string') return misused(world, `${command}: ${query}`);
-  if (typeof reason === 'string') return misused(world, `${command}: ${reason}`);
+  if (typeof query === 'string') return misused(context, `${command}: ${query}`);
+  if (typeof reason === 'string') return misused(context, `${command}: ${reason}`);
   if (Object.values(query).every((value) => value === undefined)) {
     return misused(
-      world,
+      context,
       `${command}: select certificates with a filter, such as --name, --account, --key or --serial`,
     );
   }
   let isDone = false;
-  const code = await withConfig(command, values, world, async (server) => {
+  const code = await withConfig(command, values, context, async (server) => {
     await requireAllowed(server, 'POST', '/admin/revoke');
     const found = await fetchFound<CertificateItem>(
       server,
@@ -85,7 +88,7 @@ export async function revokeCertificates(values: OptionValues, world: World): Pr
     );
     if (found.next !== null)
       throw new AdminFailure(`more than ${MAX_REVOKED} certificates match; use a narrower filter`);
-    isDone = await revokeFound(server, values, world, found, reason);
+    isDone = await revokeFound(server, values, context, found, reason);
   });
   return code === EXIT.ok && !isDone ? EXIT.failure : code;
 }
@@ -93,18 +96,18 @@ export async function revokeCertificates(values: OptionValues, world: World): Pr
 async function revokeFound(
   server: AskedServer,
   values: OptionValues,
-  world: World,
+  context: Context,
   { items }: Found<CertificateItem>,
   reason: number,
 ): Promise<boolean> {
   if (items.length === 0) {
-    world.tell('no valid certificates match; nothing to revoke\n');
-    if (values.has('json')) show(values, world, { revoked: [], failed: [] }, () => '');
+    context.tell('no valid certificates match; nothing to revoke\n');
+    if (values.has('json')) show(values, context, { revoked: [], failed: [] }, () => '');
     return true;
   }
-  preview(world, items);
+  preview(context, items);
   const question = `Permanently revoke ${countOf(items.length)}? Type yes to confirm: `;
-  if (!(await isAgreed(values, world, question, 'nothing was revoked'))) return false;
+  if (!(await isAgreed(values, context, question, 'nothing was revoked'))) return false;
   const revoked: string[] = [];
   const failed: { readonly serial: string; readonly reason: string }[] = [];
   const left = [...items];
@@ -122,38 +125,38 @@ async function revokeFound(
   };
   await Promise.all(Array.from({ length: AT_ONCE }, work));
   const failures = failed.map(({ serial, reason: why }) => `${serial}: ${why}`);
-  for (const line of firstOf(failures, PREVIEW)) world.tell(`${line}\n`);
+  for (const line of firstOf(failures, PREVIEW)) context.tell(`${line}\n`);
   const end =
     failed.length === 0 ? '' : `, ${failed.length} failed; run the command again to retry`;
-  world.tell(`${countOf(revoked.length)} revoked${end}\n`);
-  if (values.has('json')) show(values, world, { revoked, failed }, () => '');
+  context.tell(`${countOf(revoked.length)} revoked${end}\n`);
+  if (values.has('json')) show(values, context, { revoked, failed }, () => '');
   return failed.length === 0;
 }
 
 /** Shows what is about to change: the first of many. */
-export function preview(world: World, items: readonly CertificateItem[]): void {
+export function preview(context: Context, items: readonly CertificateItem[]): void {
   const shown = table([TITLES, ...printableData(items.slice(0, PREVIEW)).map(rowOf)]);
   const rest = items.length > PREVIEW ? [`and ${items.length - PREVIEW} more`] : [];
-  world.tell(`${[...shown, ...rest].join('\n')}\n`);
+  context.tell(`${[...shown, ...rest].join('\n')}\n`);
 }
 
 /** Whether somebody wants it; `otherwise` is said where not. */
 export async function isAgreed(
   values: OptionValues,
-  world: World,
+  context: Context,
   question: string,
   otherwise: string,
 ): Promise<boolean> {
   if (values.has('yes')) return true;
-  if (world.ask === undefined) {
-    world.tell(`${otherwise}: no terminal to confirm on; pass --yes\n`);
+  if (context.ask === undefined) {
+    context.tell(`${otherwise}: no terminal to confirm on; pass --yes\n`);
     return false;
   }
-  const answer = await world.ask(wrap(question).join('\n'));
+  const answer = await context.ask(wrap(question).join('\n'));
   const word = answer?.trim().toLowerCase() ?? '';
   if (word === 'yes') return true;
   // Who means it is not left to wonder why nothing came of it.
-  world.tell(
+  context.tell(
     word === 'y' ? `${otherwise}: type the full word "yes" to confirm\n` : `${otherwise}\n`,
   );
   return false;

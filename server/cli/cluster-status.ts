@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Config } from '../../io/config/index.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
-import { EXIT, type ExitCode, type OptionValues, type World } from './command.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues } from './command.ts';
 import { columns, definitions, type Paint, painter } from './layout.ts';
 import { read, show, withConfig } from './server-command.ts';
 
@@ -48,14 +48,14 @@ const REACHABLE = new Map<boolean | null, string>([
   [null, 'not yet'],
 ]);
 
-export async function showStatus(values: OptionValues, world: World): Promise<ExitCode> {
+export async function showStatus(values: OptionValues, context: Context): Promise<ExitCode> {
   let isWell = true;
-  const code = await withConfig('akamu cluster status', values, world, async (config) => {
+  const code = await withConfig('akamu cluster status', values, context, async (config) => {
     for (let isFirst = true; ; isFirst = false) {
-      isWell = await showOnce(config, values, world, isFirst);
+      isWell = await showOnce(config, values, context, isFirst);
       if (!values.has('watch')) return;
       await sleep(WATCH_MS);
-      if (!world.isRead()) return;
+      if (!context.isRead()) return;
     }
   });
   return code === EXIT.ok && !isWell ? EXIT.failure : code;
@@ -65,7 +65,7 @@ export async function showStatus(values: OptionValues, world: World): Promise<Ex
 async function showOnce(
   config: Config,
   values: OptionValues,
-  world: World,
+  context: Context,
   isFirst: boolean,
 ): Promise<boolean> {
   let status: ClusterStatus;
@@ -74,11 +74,11 @@ async function showOnce(
   } catch (error) {
     // A node that is being restarted is just what one watches for.
     if (isFirst || !(error instanceof AdminFailure)) throw error;
-    world.tell(`akamu cluster status: ${error.message}\n`);
+    context.tell(`akamu cluster status: ${error.message}\n`);
     return false;
   }
-  const paint = painter(world.hasColors.print);
-  show(values, world, status, (shown) => `${isFirst ? '' : '\n'}${statusPage(shown, paint)}`);
+  const paint = painter(context.hasColors.print);
+  show(values, context, status, (shown) => `${isFirst ? '' : '\n'}${statusPage(shown, paint)}`);
   return isHealthy(status);
 }
 

@@ -1,6 +1,6 @@
 // What a command of `akamu` is. The table of them is commands.ts; the parser, the help and the
 // dispatcher read the table and nothing else.
-// Invariant: a handler talks to the outside only through its `World`, and answers an exit code.
+// Invariant: a handler talks to the outside only through its `Context`, and answers an exit code.
 
 import type { Config, LoadResult } from '../../io/config/index.ts';
 import type { Log } from '../../io/log.ts';
@@ -43,7 +43,11 @@ export interface Command {
   /** All that stands behind its words is its own to read, `--help` included. */
   readonly readsItself?: true;
   /** `rest`: what it reads itself. */
-  readonly run: (values: OptionValues, world: World, rest: readonly string[]) => Promise<ExitCode>;
+  readonly run: (
+    values: OptionValues,
+    context: Context,
+    rest: readonly string[],
+  ) => Promise<ExitCode>;
 }
 
 /** The simulator, which is loaded only when somebody wants it. */
@@ -54,7 +58,7 @@ export interface Simulator {
 }
 
 /** All that a command may touch. */
-export interface World {
+export interface Context {
   /** Data, for programs to read. */
   readonly print: (text: string) => void;
   /** Progress and errors, for people. */
@@ -85,5 +89,5 @@ export function textOption(values: OptionValues, name: string): string | undefin
 
 /** A handler that is loaded when it runs: what it needs takes longer to load than most commands take. */
 export function later(load: () => Promise<Command['run']>): Command['run'] {
-  return async (values, world, rest) => (await load())(values, world, rest);
+  return async (values, context, rest) => (await load())(values, context, rest);
 }

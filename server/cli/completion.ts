@@ -4,26 +4,26 @@
 
 import { nearest } from '../../core/lib/suggest.ts';
 import { quote } from '../../io/config/error.ts';
-import { type Command, EXIT, type ExitCode, type OptionValues, type World } from './command.ts';
+import { type Command, type Context, EXIT, type ExitCode, type OptionValues } from './command.ts';
 import { following, GLOBAL_OPTIONS } from './command-line.ts';
 import { type Place, SHELLS, type Shell } from './shells.ts';
 
 /** The handler for a table that holds it itself. */
 export function printCompletion(commands: () => readonly Command[]): Command['run'] {
-  return async (values: OptionValues, world: World): Promise<ExitCode> => {
+  return async (values: OptionValues, context: Context): Promise<ExitCode> => {
     const name = String(values.get('SHELL'));
     if (!Object.hasOwn(SHELLS, name)) {
       const close = nearest(name, Object.keys(SHELLS));
       const suggestion = close === undefined ? '.' : `; did you mean ${close}?`;
       const known = Object.keys(SHELLS).join(', ');
-      world.tell(
+      context.tell(
         `akamu completion: unknown shell ${quote(name)}${suggestion} Supported shells: ${known}\n`,
       );
       return EXIT.usage;
     }
-    const { options } = await world.simulator();
+    const { options } = await context.simulator();
     const whole = commands().map((each) => (each.readsItself ? { ...each, options } : each));
-    world.print(SHELLS[name as Shell](placesOf(whole)));
+    context.print(SHELLS[name as Shell](placesOf(whole)));
     return EXIT.ok;
   };
 }

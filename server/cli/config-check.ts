@@ -12,28 +12,28 @@ import {
 } from '../../io/config/index.ts';
 import { parseListenAddress } from '../../io/config/setting/address.ts';
 import { isLoopbackHost } from '../../io/validate/own-addresses.ts';
-import { EXIT, type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 
-export async function checkConfig(values: OptionValues, world: World): Promise<ExitCode> {
+export async function checkConfig(values: OptionValues, context: Context): Promise<ExitCode> {
   const loaded = loadConfig(textOption(values, 'config'));
   const asJson = values.has('json');
-  if (!loaded.ok) return refuse(loaded.errors, world, asJson);
+  if (!loaded.ok) return refuse(loaded.errors, context, asJson);
   // Reading certificates takes code that a mistake in the text is told without.
   const { fileFaults } = await import('./named-files.ts');
   const named = fileFaults(loaded, Date.now());
-  if (named.errors.length > 0) return refuse(named.errors, world, asJson);
+  if (named.errors.length > 0) return refuse(named.errors, context, asJson);
   const { config, file } = loaded;
   const warnings = [...warningsOf(loaded), ...named.warnings];
   if (asJson) {
     const known = { ok: true, file: file ?? null, config: effectiveConfig(config) };
-    printJson(world, {
+    printJson(context, {
       ...known,
       ...(warnings.length > 0 && { warnings: warnings.map(plainError) }),
     });
   } else {
-    world.tell(renderErrors(warnings, 'warning'));
-    world.tell(whoIsHeard(config));
-    world.tell(`${file ?? 'the built-in defaults'}: no errors\n`);
+    context.tell(renderErrors(warnings, 'warning'));
+    context.tell(whoIsHeard(config));
+    context.tell(`${file ?? 'the built-in defaults'}: no errors\n`);
   }
   return EXIT.ok;
 }
@@ -48,9 +48,9 @@ function whoIsHeard({ admin }: Config): string {
   );
 }
 
-function refuse(errors: readonly ConfigError[], world: World, asJson: boolean): ExitCode {
-  if (asJson) printJson(world, { ok: false, errors: errors.map(plainError) });
-  else world.tell(renderErrors(errors));
+function refuse(errors: readonly ConfigError[], context: Context, asJson: boolean): ExitCode {
+  if (asJson) printJson(context, { ok: false, errors: errors.map(plainError) });
+  else context.tell(renderErrors(errors));
   return EXIT.failure;
 }
 
@@ -59,6 +59,6 @@ function plainError({ file, line, column, message, fix }: ConfigError): object {
   return { file, line, column, message, fix };
 }
 
-function printJson(world: World, value: object): void {
-  world.print(`${JSON.stringify(value, undefined, 2)}\n`);
+function printJson(context: Context, value: object): void {
+  context.print(`${JSON.stringify(value, undefined, 2)}\n`);
 }

@@ -7,7 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';
-import type { World } from './command.ts';
+import type { Context } from './command.ts';
 import { listedSerial } from './found.ts';
 import { type CommandRun, runCommand } from './testing/command.ts';
 
@@ -35,7 +35,7 @@ test.after(async () => {
 });
 
 const akamu = (...args: string[]): Promise<CommandRun> => runCommand([...args, '--config', config]);
-const akamuAsked = (ask: World['ask'], ...args: string[]): Promise<CommandRun> => {
+const akamuAsked = (ask: Context['ask'], ...args: string[]): Promise<CommandRun> => {
   return runCommand([...args, '--config', config], { ask });
 };
 

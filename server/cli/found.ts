@@ -2,7 +2,7 @@
 // Invariant: no more is fetched than is shown.
 
 import { AdminFailure, type AskedServer, askAdmin } from './admin-client.ts';
-import { EXIT, type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { columns, definitions, WIDTH } from './layout.ts';
 import { show } from './server-command.ts';
 
@@ -72,18 +72,18 @@ export async function serialFrom(
 /** Shows what was found; what stands in the last column is cut where the line ends. */
 export function showFound<T>(
   values: OptionValues,
-  world: World,
+  context: Context,
   found: Found<T>,
   titles: readonly string[],
   rowOf: (item: T) => readonly string[],
 ): void {
-  show(values, world, found, ({ items }) => {
+  show(values, context, found, ({ items }) => {
     return items.length === 0 ? '' : `${table([titles, ...items.map(rowOf)]).join('\n')}\n`;
   });
   if (values.has('json')) return;
-  if (found.items.length === 0) world.tell('no results\n');
+  if (found.items.length === 0) context.tell('no results\n');
   else if (found.next !== null) {
-    world.tell(`showing the first ${found.items.length} results; use --limit to see more\n`);
+    context.tell(`showing the first ${found.items.length} results; use --limit to see more\n`);
   }
 }
 
@@ -96,11 +96,15 @@ export function table(rows: readonly (readonly string[])[]): readonly string[] {
 }
 
 /** The `--limit` of the command line, or nothing when it is none; that has been said then. */
-export function limitIn(command: string, values: OptionValues, world: World): number | undefined {
+export function limitIn(
+  command: string,
+  values: OptionValues,
+  context: Context,
+): number | undefined {
   const text = textOption(values, 'limit') ?? String(LIMIT);
   const limit = /^\d{1,5}$/.test(text) ? Number(text) : 0;
   if (limit >= 1 && limit <= MOST) return limit;
-  world.tell(`${command}: --limit must be a number from 1 to ${MOST}\n`);
+  context.tell(`${command}: --limit must be a number from 1 to ${MOST}\n`);
   return undefined;
 }
 
@@ -117,8 +121,8 @@ export function facts(rows: readonly (readonly [name: string, value: string | nu
   return `${definitions(shown, 0).join('\n')}\n`;
 }
 
-export function misused(world: World, message: string): ExitCode {
-  world.tell(`${message}\n`);
+export function misused(context: Context, message: string): ExitCode {
+  context.tell(`${message}\n`);
   return EXIT.usage;
 }
 

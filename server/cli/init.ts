@@ -6,7 +6,7 @@ import { subjectOf } from '../../io/config/ca-names.ts';
 import { exampleConfig, readConfig } from '../../io/config/index.ts';
 import { type Answers, starterConfig } from '../../io/config/starter.ts';
 import { machineName, thisMachine } from '../host/machine.ts';
-import { EXIT, type ExitCode, type OptionValues, type World } from './command.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues } from './command.ts';
 import { ConfigFile } from './config-file.ts';
 import { wrap } from './layout.ts';
 import {
@@ -20,46 +20,46 @@ import type { Ask } from './terminal.ts';
 
 type CaName = Pick<Answers, 'caName' | 'organization'>;
 
-export async function initialize(values: OptionValues, world: World): Promise<ExitCode> {
+export async function initialize(values: OptionValues, context: Context): Promise<ExitCode> {
   const file = new ConfigFile(values);
   const obstacle = file.obstacle();
-  if (obstacle) return refuse(obstacle, world);
+  if (obstacle) return refuse(obstacle, context);
   // Scripts that ask for no more than a file have always got the whole one.
-  if (values.has('full') || !(values.has('yes') || world.ask)) {
+  if (values.has('full') || !(values.has('yes') || context.ask)) {
     return write(
       file,
       exampleConfig(),
-      world,
+      context,
       `edit it, then run: akamu config check${file.option}`,
     );
   }
   const made = dirname(resolve(file.path)) === process.cwd() ? earlierCa() : undefined;
-  const answers = await interview(values.has('yes') ? undefined : world.ask, made, world);
+  const answers = await interview(values.has('yes') ? undefined : context.ask, made, context);
   if (answers === undefined) {
-    world.tell('\nakamu init: cancelled; no file was written\n');
+    context.tell('\nakamu init: cancelled; no file was written\n');
     return EXIT.failure;
   }
   const { program } = thisMachine();
   const next =
     `review it; the CA name cannot be changed after the first start\nthen: ${program} ` +
     `serve${file.option}`;
-  return write(file, starterConfig(answers), world, next);
+  return write(file, starterConfig(answers), context, next);
 }
 
 /** Takes what is proposed where there is nobody to ask; undefined when the answers end. */
 async function interview(
   ask: Ask | undefined,
   made: CaName | undefined,
-  world: World,
+  context: Context,
 ): Promise<Answers | undefined> {
   const machine = thisMachine();
-  if (ask) world.tell('Press Enter to accept the default in brackets.\n');
-  const host = await answerTo(hostQuestion(machineName()), ask, world);
+  if (ask) context.tell('Press Enter to accept the default in brackets.\n');
+  const host = await answerTo(hostQuestion(machineName()), ask, context);
   if (host === undefined) return undefined;
-  if (made) tellOfCa(made.caName, world);
-  const caName = made?.caName ?? (await answerTo(nameQuestion(host), ask, world));
+  if (made) tellOfCa(made.caName, context);
+  const caName = made?.caName ?? (await answerTo(nameQuestion(host), ask, context));
   if (caName === undefined) return undefined;
-  const networks = await answerTo(networksQuestion(host, machine), ask, world);
+  const networks = await answerTo(networksQuestion(host, machine), ask, context);
   if (networks === undefined) return undefined;
   const organization = made?.organization ?? houseOf(host);
   const hasIpv6 = machine.addresses.some((address) => address.includes(':'));
@@ -70,7 +70,7 @@ async function interview(
 async function answerTo<T>(
   { text, proposal, read }: Question<T>,
   ask: Ask | undefined,
-  world: World,
+  context: Context,
 ): Promise<T | undefined> {
   for (;;) {
     const answer = ask === undefined ? '' : await ask(`\n${text}\n[${proposal}] `);
@@ -78,7 +78,7 @@ async function answerTo<T>(
     const result = read(answer.trim() || proposal);
     if ('value' in result) return result.value;
     const lines = [result.message, `fix: ${result.fix}`].flatMap((text) => wrap(text));
-    world.tell(`${lines.join('\n')}\n`);
+    context.tell(`${lines.join('\n')}\n`);
     // What was proposed without anybody to correct it would be refused for ever.
     if (ask === undefined) return undefined;
   }
@@ -93,21 +93,21 @@ function earlierCa(): CaName | undefined {
   return isOurs ? { caName, organization } : undefined;
 }
 
-function tellOfCa(name: string, world: World): void {
-  world.tell(
+function tellOfCa(name: string, context: Context): void {
+  context.tell(
     `\nThis directory already contains a CA: "${name}".\nIt will be kept, with its name. ` +
       'To create a new CA, use another directory.\n',
   );
 }
 
-function write(file: ConfigFile, text: string, world: World, next: string): ExitCode {
+function write(file: ConfigFile, text: string, context: Context, next: string): ExitCode {
   const obstacle = file.write(text);
-  if (obstacle) return refuse(obstacle, world);
-  world.tell(`wrote ${file.path}\nnext: ${next}\n`);
+  if (obstacle) return refuse(obstacle, context);
+  context.tell(`wrote ${file.path}\nnext: ${next}\n`);
   return EXIT.ok;
 }
 
-function refuse(obstacle: string, world: World): ExitCode {
-  world.tell(`akamu init: ${obstacle}\n`);
+function refuse(obstacle: string, context: Context): ExitCode {
+  context.tell(`akamu init: ${obstacle}\n`);
   return EXIT.failure;
 }

@@ -23,7 +23,7 @@ import { loadIfPresent } from '../ca/files.ts';
 import { thisMachine } from '../host/machine.ts';
 import { advertisedUrl } from '../node/cluster-options.ts';
 import { deriveSecret } from '../x509/keys.ts';
-import { EXIT, type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { ConfigFile } from './config-file.ts';
 
 /** Where the service that comes with Akamu keeps its data. */
@@ -38,7 +38,7 @@ interface Place {
   readonly there: string;
 }
 
-export async function joinCluster(values: OptionValues, world: World): Promise<ExitCode> {
+export async function joinCluster(values: OptionValues, context: Context): Promise<ExitCode> {
   const url = textOption(values, 'URL')!;
   const complaint = checkFormat('peer-url', url);
   if (complaint) throw new OperatorError(`the URL ${complaint.message}; ${complaint.fix}`);
@@ -58,7 +58,7 @@ export async function joinCluster(values: OptionValues, world: World): Promise<E
   }
   const failure = file.write(text);
   if (failure) throw new OperatorError(failure);
-  world.tell(`wrote ${file.path}\n`);
+  context.tell(`wrote ${file.path}\n`);
   if (!read.ok) {
     throw new OperatorError(
       `${url} runs an older version that cannot share its settings; copy listen_addr, ` +
@@ -67,15 +67,15 @@ export async function joinCluster(values: OptionValues, world: World): Promise<E
     );
   }
   if (told?.hasOwnTls) {
-    world.tell(
+    context.tell(
       'that node uses its own TLS certificate: set [tls] cert_file and key_file here too\n',
     );
   }
   for (const { path, source } of read.config.externalSecrets) {
     const setting = printable(path.join('.'));
-    world.tell(`${setting} comes from ${describeSource(source)}: provide it on this host too\n`);
+    context.tell(`${setting} comes from ${describeSource(source)}: provide it on this host too\n`);
   }
-  world.tell(
+  context.tell(
     `next: ${thisMachine().program} serve${file.option}\n` +
       `then: add "${advertisedUrl(read.config, hostname())}" to [gossip] peers on the other nodes, and run ` +
       'akamu reload there\n',

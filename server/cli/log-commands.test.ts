@@ -24,11 +24,11 @@ async function run(
   const write = (more: string): void => {
     text += more;
   };
-  const world = { print: write, tell: write, env: {} };
+  const context = { print: write, tell: write, env: {} };
   const rest = { hasColors: { print: false, tell: false }, isRead: () => true };
   const code = await runCommandLine(
     ['log', ...args],
-    { ...rest, ...world } as unknown as Parameters<typeof runCommandLine>[1],
+    { ...rest, ...context } as unknown as Parameters<typeof runCommandLine>[1],
     LOG_COMMANDS,
   );
   text = text.replaceAll(node.folder, '');

@@ -11,13 +11,13 @@ import { shellWord } from '../../io/printable.ts';
 import { makeLogKey } from '../issuance-log/key-file.ts';
 import { votesFile } from '../issuance-log/vote-file.ts';
 import { askAdmin } from './admin-client.ts';
-import type { ExitCode, OptionValues, World } from './command.ts';
+import type { Context, ExitCode, OptionValues } from './command.ts';
 import { requireThisHost } from './remote.ts';
 import { read, show, withConfig } from './server-command.ts';
 
-export async function createLog(values: OptionValues, world: World): Promise<ExitCode> {
-  requireThisHost(values, world.env);
-  return withConfig('akamu log create', values, world, async (config) => {
+export async function createLog(values: OptionValues, context: Context): Promise<ExitCode> {
+  requireThisHost(values, context.env);
+  return withConfig('akamu log create', values, context, async (config) => {
     if (config.gossip === undefined) {
       throw new OperatorError(
         'in single-node mode the server creates the key automatically:\nset [mtc] enabled = ' +
@@ -33,7 +33,7 @@ export async function createLog(values: OptionValues, world: World): Promise<Exi
       const { uid, gid } = statSync(config.ca.find(({ isDefault }) => isDefault)!.keyFile);
       for (const each of [file, votesFile(dirname(file))]) chownSync(each, uid, gid);
     }
-    show(values, world, { file, founder: node }, () => {
+    show(values, context, { file, founder: node }, () => {
       const word = shellWord(file);
       return (
         `created the issuance log key ${file}\n` +

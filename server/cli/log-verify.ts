@@ -11,7 +11,7 @@ import type { Config } from '../../io/config/index.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { shellWord } from '../../io/printable.ts';
-import type { KnownCertificate } from '../admin/log.ts';
+import type { KnownCertificate } from '../admin/schemas/log.ts';
 import { readCertFile } from '../ca/checks.ts';
 import { auditLog, type Look, type Passage, signedCheckpoint } from '../issuance-log/audit.ts';
 import { entriesFor } from '../issuance-log/certificate-proof.ts';
@@ -23,7 +23,7 @@ import type { Certificate } from '../x509/certificate.ts';
 import { findExtension, readBasicConstraints } from '../x509/extension-reader.ts';
 import { attempt } from '../x509/refusal.ts';
 import { askAdmin } from './admin-client.ts';
-import { type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { WIDTH, wrap } from './layout.ts';
 import { anchorFile, readAnchor } from './log-anchor.ts';
 import { read, show, withConfig } from './server-command.ts';
@@ -58,13 +58,13 @@ const GRACE_INTERVALS = 2;
 /** Certificates begin an hour before they are made. */
 const GRACE_MS = 3_600_000 + 300_000;
 
-export async function verifyLog(values: OptionValues, world: World): Promise<ExitCode> {
+export async function verifyLog(values: OptionValues, context: Context): Promise<ExitCode> {
   const compared = textOption(values, 'config');
   try {
     if (compared !== undefined) {
-      return await withConfig(NAME, values, world, (config) => verify(values, world, config));
+      return await withConfig(NAME, values, context, (config) => verify(values, context, config));
     }
-    await verify(values, world, undefined);
+    await verify(values, context, undefined);
     return 0;
   } catch (error) {
     if (!(error instanceof OperatorError) || error.message.includes('\n')) throw error;
@@ -75,7 +75,7 @@ export async function verifyLog(values: OptionValues, world: World): Promise<Exi
 
 async function verify(
   values: OptionValues,
-  world: World,
+  context: Context,
   config: Config | undefined,
 ): Promise<void> {
   const anchor = anchorFile(values);
@@ -97,7 +97,7 @@ async function verify(
       ...(place !== undefined && { place }),
       ...(certificates && { certificates }),
     };
-    show(values, world, verified, textOf);
+    show(values, context, verified, textOf);
     await requireAll(config, certificates);
   } catch (error) {
     throw withEvidence(error, `${anchor}.contradiction`);

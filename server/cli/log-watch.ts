@@ -11,13 +11,13 @@ import { equalBytes, fromBase64 } from '../../core/lib/bytes.ts';
 import type { Config } from '../../io/config/index.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { plainJson, printable } from '../../io/printable.ts';
-import type { KnownEntry } from '../admin/log.ts';
+import type { KnownEntry } from '../admin/schemas/log.ts';
 import { entriesFor } from '../issuance-log/certificate-proof.ts';
 import { parseCertificate } from '../x509/certificate.ts';
 import { findExtension, readAltNames } from '../x509/extension-reader.ts';
 import { readLogEntry } from '../x509/log-entry.ts';
 import { askAdmin } from './admin-client.ts';
-import { type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { dayOf, misused } from './found.ts';
 import { read, withConfig } from './server-command.ts';
 
@@ -32,21 +32,21 @@ interface TilePage {
   readonly entries: readonly KnownEntry[];
 }
 
-export async function watchLog(values: OptionValues, world: World): Promise<ExitCode> {
+export async function watchLog(values: OptionValues, context: Context): Promise<ExitCode> {
   const pattern = patternIn(textOption(values, 'PATTERN')!);
   if (pattern === undefined) {
     const fix = 'use a hostname such as www.example.com, with * as a wildcard';
     return misused(
-      world,
+      context,
       `akamu log watch: PATTERN must be a single name, not a URL or a list; ${fix}`,
     );
   }
   const file = textOption(values, 'seen') ?? USUAL;
-  return withConfig('akamu log watch', values, world, async (config) => {
+  return withConfig('akamu log watch', values, context, async (config) => {
     const from = values.has('whole') ? 0 : readPlaces(file).get(pattern);
     const { size } = await tileOf(config, Math.floor((from ?? 0) / TILE));
     if (from === undefined) {
-      world.tell(`now watching for ${pattern}; run this again to see new certificates\n`);
+      context.tell(`now watching for ${pattern}; run this again to see new certificates\n`);
     } else if (size < from) {
       throw new OperatorError(
         `this node's log shrank from ${from} to ${size} entries; check it with: akamu log verify`,
@@ -57,7 +57,7 @@ export async function watchLog(values: OptionValues, world: World): Promise<Exit
       const { entries } = await tileOf(config, Math.floor(place / TILE));
       const rest = entries.slice(place % TILE);
       if (rest.length === 0) throw new OperatorError(`entry ${place} of the log is missing`);
-      for (const entry of rest) tell(values, world, pattern, place++, entry);
+      for (const entry of rest) tell(values, context, pattern, place++, entry);
       writePlace(file, pattern, place);
     }
     writePlace(file, pattern, place);
@@ -77,7 +77,7 @@ async function tileOf(config: Config, index: number): Promise<TilePage> {
 
 function tell(
   values: OptionValues,
-  world: World,
+  context: Context,
   pattern: string,
   place: number,
   entry: KnownEntry,
@@ -86,7 +86,7 @@ function tell(
   if (serial === '') return;
   const certificate = certificateBehind(entry);
   if (typeof certificate === 'string') {
-    world.tell(`entry ${place}: ${certificate}\n`);
+    context.tell(`entry ${place}: ${certificate}\n`);
     return;
   }
   const { extensions, notBeforeMs, notAfterMs } = certificate;
@@ -95,11 +95,11 @@ function tell(
   if (!names.some((name) => isWatched(pattern, name))) return;
   if (values.has('json')) {
     const [from, to] = [notBeforeMs, notAfterMs].map((ms) => new Date(ms).toISOString());
-    world.print(`${plainJson({ place, serial, names, from, to })}\n`);
+    context.print(`${plainJson({ place, serial, names, from, to })}\n`);
     return;
   }
   const validity = `from ${dayOf(notBeforeMs)} to ${dayOf(notAfterMs)}`;
-  world.print(`${serial} ${printable(names.join(' '))} ${validity}\n`);
+  context.print(`${serial} ${printable(names.join(' '))} ${validity}\n`);
 }
 
 /** What an entry stands for, or why that cannot be said. */

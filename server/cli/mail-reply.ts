@@ -4,7 +4,7 @@
 
 import { FileError, readFileBytes } from '../../io/files/operator-file.ts';
 import { askAdmin } from './admin-client.ts';
-import { EXIT, type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { read, show, withConfig } from './server-command.ts';
 
 /** EX_TEMPFAIL of sysexits.h: Postfix, Exim and others keep the mail, and run this again. */
@@ -15,13 +15,13 @@ interface Judgement {
   readonly detail: string;
 }
 
-export async function handOverReply(values: OptionValues, world: World): Promise<ExitCode> {
-  const bytes = mailIn(textOption(values, 'FILE')!, world);
+export async function handOverReply(values: OptionValues, context: Context): Promise<ExitCode> {
+  const bytes = mailIn(textOption(values, 'FILE')!, context);
   if (typeof bytes === 'number') return bytes;
-  const code = await withConfig('akamu mail-reply', values, world, async (server) => {
+  const code = await withConfig('akamu mail-reply', values, context, async (server) => {
     const mail = Buffer.from(bytes).toString('base64');
     const answer = await askAdmin(server, 'POST', '/admin/mail-replies', { mail });
-    show(values, world, read<Judgement>(answer, 'proven'), ({ proven, detail }) => {
+    show(values, context, read<Judgement>(answer, 'proven'), ({ proven, detail }) => {
       return `${proven ? 'accepted' : 'rejected'}: ${detail}\n`;
     });
   });
@@ -29,12 +29,12 @@ export async function handOverReply(values: OptionValues, world: World): Promise
 }
 
 /** The mail, or the code to end with: to try again does not help where it is larger than any answer. */
-function mailIn(file: string, world: World): Uint8Array | ExitCode {
+function mailIn(file: string, context: Context): Uint8Array | ExitCode {
   try {
     return readFileBytes(file);
   } catch (error) {
     if (file !== '-' || !(error instanceof FileError)) throw error;
-    world.tell(`akamu mail-reply: the email ${error.complaint}\n`);
+    context.tell(`akamu mail-reply: the email ${error.complaint}\n`);
     return error.code === undefined ? EXIT.ok : LATER;
   }
 }

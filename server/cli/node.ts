@@ -7,41 +7,41 @@ import { readTextFile } from '../../io/files/operator-file.ts';
 import { readDescriptor } from '../../io/identity/descriptor.ts';
 import { NODE_ID } from '../../io/identity/node-id.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
-import { type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { show, withConfig } from './server-command.ts';
 
 const DESCRIPTOR_FACT = 'node-key/descriptor';
 
 /** Prints the node's descriptor: from the running server, else from its database. */
-export function showIdentity(values: OptionValues, world: World): Promise<ExitCode> {
-  return withConfig('akamu node identity', values, world, async (config) => {
+export function showIdentity(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu node identity', values, context, async (config) => {
     const descriptor = await askAdmin(config, 'GET', '/admin/gossip/identity').catch((error) => {
       if (!(error instanceof AdminFailure && error.isDown)) throw error;
       return storedDescriptor(withDatabaseSecrets(config, values));
     });
-    show(values, world, descriptor, pageOf);
+    show(values, context, descriptor, pageOf);
   });
 }
 
 /** Gives the running node a new encapsulation key. */
-export function rotateKey(values: OptionValues, world: World): Promise<ExitCode> {
-  return withConfig('akamu node rotate', values, world, async (config) => {
+export function rotateKey(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu node rotate', values, context, async (config) => {
     const descriptor = await askAdmin(config, 'POST', '/admin/gossip/rotate');
-    show(values, world, descriptor, pageOf);
+    show(values, context, descriptor, pageOf);
   });
 }
 
 /** Has a node refused for ever. */
-export function removeNode(values: OptionValues, world: World): Promise<ExitCode> {
-  return withConfig('akamu node remove', values, world, async (config) => {
+export function removeNode(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu node remove', values, context, async (config) => {
     const node = textOption(values, 'ID')!;
     if (!NODE_ID.test(node)) {
       throw new AdminFailure('invalid node ID; list the nodes with: akamu cluster status');
     }
     const force = values.has('force');
     await askAdmin(config, 'POST', '/admin/gossip/remove', { node, force });
-    world.tell(`${node} was removed permanently; all nodes will reject it\n`);
-    world.tell(
+    context.tell(`${node} was removed permanently; all nodes will reject it\n`);
+    context.tell(
       'next: delete its URL from [gossip] peers on the other nodes, run akamu reload\n  on ' +
         'them, and delete the CA key from the removed host\n',
     );
@@ -49,11 +49,11 @@ export function removeNode(values: OptionValues, world: World): Promise<ExitCode
 }
 
 /** Pins a node whose descriptor came by another way than the network. */
-export function registerNode(values: OptionValues, world: World): Promise<ExitCode> {
-  return withConfig('akamu node register', values, world, async (config) => {
+export function registerNode(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu node register', values, context, async (config) => {
     const descriptor = readDescriptorFile(textOption(values, 'FILE')!);
     await askAdmin(config, 'POST', '/admin/gossip/register', descriptor);
-    world.tell(`${descriptor.node} at ${descriptor.url} is registered\n`);
+    context.tell(`${descriptor.node} at ${descriptor.url} is registered\n`);
   });
 }
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Member } from '../testing/member.ts';
-import type { World } from './command.ts';
+import type { Context } from './command.ts';
 import { type CommandRun, runCommand } from './testing/command.ts';
 
 let directory = '';
@@ -30,7 +30,7 @@ test.after(async () => {
 /** On the host, where the key of the CA can be read. */
 const akamu = (...args: string[]): Promise<CommandRun> => runCommand([...args, '--config', config]);
 /** Elsewhere, with what the environment holds. */
-const away = (env: World['env'], ...args: string[]): Promise<CommandRun> =>
+const away = (env: Context['env'], ...args: string[]): Promise<CommandRun> =>
   runCommand(args, { env });
 
 test('what is wrong is said before the server is asked, or with its fix', async () => {

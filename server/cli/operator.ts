@@ -7,7 +7,7 @@ import { isRole, ROLES } from '../../core/contract/role.ts';
 import { readCertificates } from '../../io/files/credentials.ts';
 import type { Method } from '../admin/route.ts';
 import { askAdmin } from './admin-client.ts';
-import { EXIT, type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { table } from './found.ts';
 import { read, show, withConfig } from './server-command.ts';
 
@@ -23,62 +23,63 @@ interface Operator {
   readonly hasCertificate: boolean;
 }
 
-export async function createOperator(values: OptionValues, world: World): Promise<ExitCode> {
+export async function createOperator(values: OptionValues, context: Context): Promise<ExitCode> {
   const name = textOption(values, 'NAME')!;
   const role = textOption(values, 'role') ?? 'auditor';
-  if (!isRole(role)) return misused(world, 'create');
-  return withConfig('akamu operator create', values, world, async (config) => {
+  if (!isRole(role)) return misused(context, 'create');
+  return withConfig('akamu operator create', values, context, async (config) => {
     const file = textOption(values, 'certificate');
     const certificate = file === undefined ? {} : { certificate: fingerprintOf(file) };
     const answer = await askAdmin(config, 'POST', '/admin/operators', {
       ...{ name, role, ...casIn(values) },
       ...certificate,
     });
-    showToken(values, world, answer);
+    showToken(values, context, answer);
   });
 }
 
-export function renewToken(values: OptionValues, world: World): Promise<ExitCode> {
-  return withConfig('akamu operator token', values, world, async (config) => {
-    showToken(values, world, await askAdmin(config, 'POST', pathOf(values, '/token')));
+export function renewToken(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu operator token', values, context, async (config) => {
+    showToken(values, context, await askAdmin(config, 'POST', pathOf(values, '/token')));
   });
 }
 
-export function listOperators(values: OptionValues, world: World): Promise<ExitCode> {
-  return withConfig('akamu operator list', values, world, async (config) => {
+export function listOperators(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu operator list', values, context, async (config) => {
     const answer = await askAdmin(config, 'GET', '/admin/operators');
     const { operators } = read<{ operators: readonly Operator[] }>(answer, 'operators');
-    show(values, world, operators, listOf);
+    show(values, context, operators, listOf);
   });
 }
 
-export async function changeRole(values: OptionValues, world: World): Promise<ExitCode> {
+export async function changeRole(values: OptionValues, context: Context): Promise<ExitCode> {
   const role = textOption(values, 'role');
   const limits = casIn(values);
-  if (role === undefined ? limits.cas === undefined : !isRole(role)) return misused(world, 'role');
-  return act(values, world, 'role', 'PUT', '', { ...(role && { role }), ...limits });
+  if (role === undefined ? limits.cas === undefined : !isRole(role))
+    return misused(context, 'role');
+  return act(values, context, 'role', 'PUT', '', { ...(role && { role }), ...limits });
 }
 
-export function disableOperator(values: OptionValues, world: World): Promise<ExitCode> {
-  return act(values, world, 'disable', 'POST', '/disable');
+export function disableOperator(values: OptionValues, context: Context): Promise<ExitCode> {
+  return act(values, context, 'disable', 'POST', '/disable');
 }
 
-export function deleteOperator(values: OptionValues, world: World): Promise<ExitCode> {
-  return act(values, world, 'delete', 'DELETE', '');
+export function deleteOperator(values: OptionValues, context: Context): Promise<ExitCode> {
+  return act(values, context, 'delete', 'DELETE', '');
 }
 
 /** Does something to an operator, and says how he stands then. */
 function act(
   values: OptionValues,
-  world: World,
+  context: Context,
   word: string,
   method: Method,
   path: string,
   body: object = {},
 ): Promise<ExitCode> {
-  return withConfig(`akamu operator ${word}`, values, world, async (config) => {
+  return withConfig(`akamu operator ${word}`, values, context, async (config) => {
     const answer = await askAdmin(config, method, pathOf(values, path), body);
-    show(values, world, read<Operator>(answer, 'role'), standing, world.tell);
+    show(values, context, read<Operator>(answer, 'role'), standing, context.tell);
   });
 }
 
@@ -96,18 +97,18 @@ function casIn(values: OptionValues): { readonly cas?: readonly string[] } {
   return cas === undefined ? {} : { cas: cas.split(',').map((id) => id.trim()) };
 }
 
-function showToken(values: OptionValues, world: World, answer: unknown): void {
+function showToken(values: OptionValues, context: Context, answer: unknown): void {
   const made = read<Operator & { readonly token: string }>(answer, 'token');
   show(
     values,
-    world,
+    context,
     made,
     (operator) => {
       return `Token for ${operator.name} (${roleOf(operator)}). Save it now: it will not be shown again.\n`;
     },
-    world.tell,
+    context.tell,
   );
-  if (!values.has('json')) world.print(`${made.token}\n`);
+  if (!values.has('json')) context.print(`${made.token}\n`);
 }
 
 function listOf(operators: readonly Operator[]): string {
@@ -130,7 +131,7 @@ function fingerprintOf(file: string): string {
   return new X509Certificate(readCertificates(file)).fingerprint256;
 }
 
-function misused(world: World, word: string): ExitCode {
-  world.tell(`akamu operator ${word}: --role must be one of ${ROLES.join(', ')}\n`);
+function misused(context: Context, word: string): ExitCode {
+  context.tell(`akamu operator ${word}: --role must be one of ${ROLES.join(', ')}\n`);
   return EXIT.usage;
 }

@@ -3,14 +3,14 @@
 
 import { printable } from '../../io/printable.ts';
 import { AdminFailure, callAdmin } from './admin-client.ts';
-import type { ExitCode, OptionValues, World } from './command.ts';
+import type { Context, ExitCode, OptionValues } from './command.ts';
 import { withConfig } from './server-command.ts';
 
-export function showReadiness(values: OptionValues, world: World): Promise<ExitCode> {
-  return withConfig('akamu ready', values, world, async (config) => {
+export function showReadiness(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu ready', values, context, async (config) => {
     const { status, text } = await callAdmin(config, 'GET', '/readyz');
     const said = printable(text.trim().replaceAll('\n', ': '));
     if (status !== 200) throw new AdminFailure(said);
-    world.print(`${said}\n`);
+    context.print(`${said}\n`);
   });
 }

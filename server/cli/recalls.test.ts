@@ -11,7 +11,7 @@ import { toBase64Url } from '../../core/lib/bytes.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import { fromPem } from '../../io/files/pem.ts';
 import { recallTask } from '../jobs/recalls.ts';
-import { isWithdrawn } from '../node/own-certificate.ts';
+import { isWithdrawn } from '../node/own-revocation.ts';
 import { openReader } from '../node/store.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';

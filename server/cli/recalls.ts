@@ -8,7 +8,7 @@ import type { RecallItem } from '../records/recalls.ts';
 import { AdminFailure, type AskedServer, askAdmin, requireAllowed } from './admin-client.ts';
 import { reasonOf } from './ca-commands.ts';
 import { countOf, isAgreed, preview, queryOf } from './certificates.ts';
-import { EXIT, type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { dayOf, fetchFound, misused, momentOf, showFound } from './found.ts';
 import { show, withConfig } from './server-command.ts';
 
@@ -19,19 +19,19 @@ const MOST = 1_000_000;
 const PROGRESS_MS = 5_000;
 const TITLES = ['RECALL', 'WAITING', 'REPLACED', 'REVOKED', 'TOTAL', 'REVOCATION'];
 
-export async function startRecall(values: OptionValues, world: World): Promise<ExitCode> {
+export async function startRecall(values: OptionValues, context: Context): Promise<ExitCode> {
   const command = 'akamu recall start';
   const query = queryOf(values);
-  if (typeof query === 'string') return misused(world, `${command}: ${query}`);
+  if (typeof query === 'string') return misused(context, `${command}: ${query}`);
   const reason = reasonOf(textOption(values, 'reason') ?? 'superseded');
-  if (typeof reason === 'string') return misused(world, `${command}: ${reason}`);
+  if (typeof reason === 'string') return misused(context, `${command}: ${reason}`);
   const days = textOption(values, 'revoke-in');
   if (days !== undefined && !/^\d{1,4}$/.test(days)) {
-    return misused(world, `${command}: --revoke-in must be a number of days`);
+    return misused(context, `${command}: --revoke-in must be a number of days`);
   }
   if (Object.values(query).every((value) => value === undefined)) {
     return misused(
-      world,
+      context,
       `${command}: select certificates with a filter; --ca default selects all certificates ` +
         'of the default CA',
     );
@@ -47,7 +47,7 @@ export async function startRecall(values: OptionValues, world: World): Promise<E
     ...(values.has('revoke-replaced') && { revokeReplaced: true }),
   };
   let isDone = false;
-  const code = await withConfig(command, values, world, async (server) => {
+  const code = await withConfig(command, values, context, async (server) => {
     await requireAllowed(server, 'POST', pathOf(name));
     const wanted = { ...query, state: 'valid' };
     const { items, next } = await fetchFound<CertificateItem>(server, '/admin/certs', wanted, MOST);
@@ -57,38 +57,38 @@ export async function startRecall(values: OptionValues, world: World): Promise<E
       );
     }
     if (items.length === 0) throw new AdminFailure('no valid certificates match');
-    preview(world, items);
+    preview(context, items);
     const fate = fateOf(days, values.has('revoke-replaced'));
     const question = `Ask clients to renew ${countOf(items.length)} now, and ${fate}? Type yes to confirm: `;
-    if (!(await isAgreed(values, world, question, 'nothing was recalled'))) return;
+    if (!(await isAgreed(values, context, question, 'nothing was recalled'))) return;
     const serials = items.map(({ serial }) => serial);
-    const recalled = await recall(server, world, name, serials, terms);
-    world.tell(
+    const recalled = await recall(server, context, name, serials, terms);
+    context.tell(
       `${countOf(recalled)} recalled as ${name}; track progress with: akamu recall list\n`,
     );
-    if (values.has('json')) show(values, world, { recall: name, recalled }, () => '');
+    if (values.has('json')) show(values, context, { recall: name, recalled }, () => '');
     isDone = true;
   });
   return code === EXIT.ok && !isDone ? EXIT.failure : code;
 }
 
-export async function listRecalls(values: OptionValues, world: World): Promise<ExitCode> {
-  return withConfig('akamu recall list', values, world, async (server) => {
+export async function listRecalls(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu recall list', values, context, async (server) => {
     const { items } = (await askAdmin(server, 'GET', '/admin/recalls')) as {
       readonly items: readonly RecallItem[];
     };
-    showFound(values, world, { items, next: null }, TITLES, rowOf);
+    showFound(values, context, { items, next: null }, TITLES, rowOf);
   });
 }
 
-export async function endRecall(values: OptionValues, world: World): Promise<ExitCode> {
+export async function endRecall(values: OptionValues, context: Context): Promise<ExitCode> {
   const name = textOption(values, 'RECALL')!;
-  return withConfig('akamu recall end', values, world, async (server) => {
+  return withConfig('akamu recall end', values, context, async (server) => {
     const answer = (await askAdmin(server, 'POST', `${pathOf(name)}/end`, {})) as {
       readonly changed: number;
       readonly isEnding?: true;
     };
-    show(values, world, answer, ({ changed, isEnding }) => {
+    show(values, context, answer, ({ changed, isEnding }) => {
       const more = '; the rest follow in the background, see: akamu recall list\n';
       return `${countOf(changed)} no longer recalled${isEnding ? more : '\n'}`;
     });
@@ -98,7 +98,7 @@ export async function endRecall(values: OptionValues, world: World): Promise<Exi
 /** How many are recalled by now. What was begun stays, so whoever is interrupted hears how to go on. */
 async function recall(
   server: AskedServer,
-  world: World,
+  context: Context,
   name: string,
   serials: readonly string[],
   terms: object,
@@ -107,7 +107,7 @@ async function recall(
   let toldMs = performance.now();
   for (let at = 0; at < serials.length; at += BATCH) {
     if (performance.now() >= toldMs + PROGRESS_MS) {
-      world.tell(`recalled ${at} of ${serials.length}\n`);
+      context.tell(`recalled ${at} of ${serials.length}\n`);
       toldMs = performance.now();
     }
     const body = { ...terms, serials: serials.slice(at, at + BATCH) };
@@ -116,7 +116,7 @@ async function recall(
       current += (answer as { readonly current: number }).current;
     } catch (error) {
       if (current > 0) {
-        world.tell(
+        context.tell(
           `${countOf(current)} recalled as ${name}; to recall the rest, run again with --as ${name}\n`,
         );
       }

@@ -12,7 +12,7 @@ import {
 import { plainJson, printableData } from '../../io/printable.ts';
 import type { Reloaded } from '../node/live-config.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
-import { EXIT, type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { definitions } from './layout.ts';
 import { read, show, withConfig } from './server-command.ts';
 
@@ -21,37 +21,41 @@ type Success = Extract<Reloaded, { ok: true }>;
 /** A longer value is named only. */
 const MAX_VALUE_CHARACTERS = 48;
 
-export async function reloadServer(values: OptionValues, world: World): Promise<ExitCode> {
+export async function reloadServer(values: OptionValues, context: Context): Promise<ExitCode> {
   const own = loadConfig(textOption(values, 'config'), 'none');
   // The server would find the same. Only it can tell whether its external secrets are readable.
-  if (!own.ok) return refuse(own.errors, values, world);
+  if (!own.ok) return refuse(own.errors, values, context);
   // With its content an empty file has lost the address of the server: another one might be asked.
   const emptied = own.text.trim() === '' ? withoutSettings(own) : undefined;
-  if (emptied !== undefined) return refuse([emptied], values, world);
-  if (!values.has('json')) world.tell(renderErrors(warningsOf(own), 'warning'));
+  if (emptied !== undefined) return refuse([emptied], values, context);
+  if (!values.has('json')) context.tell(renderErrors(warningsOf(own), 'warning'));
   let isRefused = false;
-  const code = await withConfig('akamu reload', values, world, async (config) => {
+  const code = await withConfig('akamu reload', values, context, async (config) => {
     try {
       const answer = await askAdmin(config, 'POST', '/admin/reload');
-      show(values, world, read<Success>(answer, 'needRestart'), pageOf);
+      show(values, context, read<Success>(answer, 'needRestart'), pageOf);
     } catch (error) {
       const mistakes = error instanceof AdminFailure ? mistakesIn(error.answer) : undefined;
       if (mistakes === undefined) throw error;
-      refuse(mistakes, values, world);
+      refuse(mistakes, values, context);
       isRefused = true;
     }
   });
   return isRefused ? EXIT.failure : code;
 }
 
-function refuse(mistakes: readonly ConfigError[], values: OptionValues, world: World): ExitCode {
+function refuse(
+  mistakes: readonly ConfigError[],
+  values: OptionValues,
+  context: Context,
+): ExitCode {
   if (values.has('json')) {
     // The drawing is for people.
     const data = mistakes.map(({ excerpt: _, ...mistake }) => mistake);
-    world.print(`${plainJson({ ok: false, mistakes: data })}\n`);
+    context.print(`${plainJson({ ok: false, mistakes: data })}\n`);
   } else {
-    world.tell(renderErrors(printableData(mistakes)));
-    world.tell('akamu reload: reload failed; the server keeps its current config\n');
+    context.tell(renderErrors(printableData(mistakes)));
+    context.tell('akamu reload: reload failed; the server keeps its current config\n');
   }
   return EXIT.failure;
 }

@@ -7,7 +7,7 @@ import { readCertificates } from '../../io/files/credentials.ts';
 import { readTextFile } from '../../io/files/operator-file.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { isLoopbackHost, ownAddresses } from '../../io/validate/own-addresses.ts';
-import { type OptionValues, textOption, type World } from './command.ts';
+import { type Context, type OptionValues, textOption } from './command.ts';
 
 export interface Remote {
   /** Absent: the node of this host. */
@@ -18,7 +18,7 @@ export interface Remote {
 }
 
 /** What options and environment say of it. Throws an OperatorError. */
-export function remoteOf(values: OptionValues, env: World['env']): Remote {
+export function remoteOf(values: OptionValues, env: Context['env']): Remote {
   const server = textOption(values, 'server') ?? env['AKAMU_SERVER'];
   const file = textOption(values, 'token-file');
   const token = file === undefined ? env['AKAMU_TOKEN'] : readTextFile(file);
@@ -40,7 +40,7 @@ export function remoteOf(values: OptionValues, env: World['env']): Remote {
  * Refuses what is done with the database and the keys of a node where another host is named: those never
  * leave their host.
  */
-export function requireThisHost(values: OptionValues, env: World['env']): void {
+export function requireThisHost(values: OptionValues, env: Context['env']): void {
   const option = textOption(values, 'server');
   const server = option ?? env['AKAMU_SERVER'];
   if (server === undefined) return;

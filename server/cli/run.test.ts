@@ -6,7 +6,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { exampleConfig } from '../../io/config/index.ts';
 import { OperatorError } from '../../io/operator-error.ts';
-import type { World } from './command.ts';
+import type { Context as CommandContext } from './command.ts';
 import { COMMANDS } from './commands.ts';
 import { programVersion, runCommandLine } from './run.ts';
 import { type CommandRun, runCommand } from './testing/command.ts';
@@ -30,7 +30,7 @@ test.after.each((context) => {
 
 function akamu(
   args: readonly string[],
-  serve: World['serve'] = async () => {},
+  serve: CommandContext['serve'] = async () => {},
 ): Promise<CommandRun> {
   return runCommand(args, { isJournal: true, serve });
 }
@@ -108,8 +108,8 @@ test('a command that throws exits with 1 and does not take the process along', a
   };
   const command = { words: ['x'], summary: '', details: [], options: [], run };
   let told = '';
-  const world = { tell: (text: string) => void (told += text) } as unknown as World;
-  assert.is(await runCommandLine(['x'], world, [command]), 1);
+  const context = { tell: (text: string) => void (told += text) } as unknown as CommandContext;
+  assert.is(await runCommandLine(['x'], context, [command]), 1);
   assert.match(told, /^akamu x: Error: broken\n/);
 });
 

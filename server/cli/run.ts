@@ -4,7 +4,7 @@
 
 import { readFileSync } from 'node:fs';
 import { accountOf } from '../../io/operator-error.ts';
-import { type Command, EXIT, type ExitCode, type World } from './command.ts';
+import { type Command, type Context, EXIT, type ExitCode } from './command.ts';
 import { type CommandLine, commandOf, parseCommandLine } from './command-line.ts';
 import { COMMANDS } from './commands.ts';
 import { helpText, usageOf } from './help.ts';
@@ -13,22 +13,22 @@ import { painter } from './layout.ts';
 /** `args` without the interpreter and the program. */
 export async function runCommandLine(
   args: readonly string[],
-  world: World,
+  context: Context,
   commands: readonly Command[] = COMMANDS,
 ): Promise<ExitCode> {
   const parsed = parseCommandLine(args, commands);
   switch (parsed.kind) {
     case 'help':
-      world.print(helpText(parsed.words, commands, painter(world.hasColors.print)));
+      context.print(helpText(parsed.words, commands, painter(context.hasColors.print)));
       return EXIT.ok;
     case 'version':
-      world.print(`akamu ${world.version}\n`);
+      context.print(`akamu ${context.version}\n`);
       return EXIT.ok;
     case 'mistake':
-      world.tell(mistakeText(parsed, commands, world));
+      context.tell(mistakeText(parsed, commands, context));
       return EXIT.usage;
     case 'run':
-      return runCommand(parsed, world);
+      return runCommand(parsed, context);
   }
 }
 
@@ -36,7 +36,7 @@ export async function runCommandLine(
 function mistakeText(
   { words, message, isGuessed }: CommandLine & { readonly kind: 'mistake' },
   commands: readonly Command[],
-  { hasColors }: World,
+  { hasColors }: Context,
 ): string {
   const paint = painter(hasColors.tell);
   const isLost = !isGuessed && commandOf(words, commands) === undefined;
@@ -48,12 +48,12 @@ function mistakeText(
 
 async function runCommand(
   { command, values, rest }: CommandLine & { readonly kind: 'run' },
-  world: World,
+  context: Context,
 ): Promise<ExitCode> {
   try {
-    return await command.run(values, world, rest);
+    return await command.run(values, context, rest);
   } catch (error) {
-    world.tell(`akamu ${command.words.join(' ')}: ${accountOf(error)}\n`);
+    context.tell(`akamu ${command.words.join(' ')}: ${accountOf(error)}\n`);
     return EXIT.failure;
   }
 }

@@ -11,29 +11,29 @@ import {
 } from '../../io/config/index.ts';
 import { plainJson, printableData } from '../../io/printable.ts';
 import { AdminFailure, type AskedServer } from './admin-client.ts';
-import { EXIT, type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { remoteOf } from './remote.ts';
 
 /** Runs with the configuration; failures that name their fix are told, not thrown. */
 export async function withConfig(
   command: string,
   values: OptionValues,
-  world: World,
+  context: Context,
   run: (config: Config) => Promise<void>,
   secrets: WantedSecrets = 'none',
 ): Promise<ExitCode> {
   const loaded = loadConfig(textOption(values, 'config'), secrets);
   if (!loaded.ok) {
-    world.tell(renderErrors(loaded.errors));
+    context.tell(renderErrors(loaded.errors));
     return EXIT.failure;
   }
   try {
-    const asked: AskedServer = { ...loaded.config, remote: remoteOf(values, world.env) };
+    const asked: AskedServer = { ...loaded.config, remote: remoteOf(values, context.env) };
     await run(asked);
     return EXIT.ok;
   } catch (error) {
     if (!(error instanceof AdminFailure)) throw error;
-    world.tell(`${command}: ${error.message}\n`);
+    context.tell(`${command}: ${error.message}\n`);
     return EXIT.failure;
   }
 }
@@ -41,12 +41,12 @@ export async function withConfig(
 /** Prints an answer: as data with --json, else as `textOf` has it. */
 export function show<T>(
   values: OptionValues,
-  world: World,
+  context: Context,
   answer: T,
   textOf: (answer: T) => string,
-  write: World['print'] = world.print,
+  write: Context['print'] = context.print,
 ): void {
-  if (values.has('json')) world.print(`${plainJson(answer)}\n`);
+  if (values.has('json')) context.print(`${plainJson(answer)}\n`);
   else write(textOf(printableData(answer)));
 }
 

@@ -1,11 +1,11 @@
 // `akamu sim`: hands everything to the simulator. Invariant: its exit code is the command's.
 
-import type { ExitCode, OptionValues, World } from './command.ts';
+import type { Context, ExitCode, OptionValues } from './command.ts';
 
 export async function startSimulator(
   _: OptionValues,
-  world: World,
+  context: Context,
   args: readonly string[],
 ): Promise<ExitCode> {
-  return (await world.simulator()).run(args);
+  return (await context.simulator()).run(args);
 }

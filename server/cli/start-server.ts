@@ -10,9 +10,9 @@ import {
 } from '../../io/config/index.ts';
 import { createProcessLog, type Log, withPriority } from '../../io/log.ts';
 import { isForeseen } from '../../io/operator-error.ts';
-import { EXIT, type ExitCode, type OptionValues, textOption, type World } from './command.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 
-export async function startServer(values: OptionValues, world: World): Promise<ExitCode> {
+export async function startServer(values: OptionValues, context: Context): Promise<ExitCode> {
   let known = textOption(values, 'config');
   // A file that was read once is missed when it is gone: the defaults might let everybody in.
   const load = (): LoadResult => {
@@ -23,15 +23,15 @@ export async function startServer(values: OptionValues, world: World): Promise<E
   const loaded = load();
   if (!loaded.ok) {
     const text = renderErrors(loaded.errors);
-    world.tell(world.isJournal ? withPriority('error', text) : text);
+    context.tell(context.isJournal ? withPriority('error', text) : text);
     return EXIT.failure;
   }
   const { config, file } = loaded;
-  const log = createProcessLog(config.log, world.isJournal, world.tell);
-  log.info('node', 'starting', { version: world.version, config: file ?? 'built-in defaults' });
+  const log = createProcessLog(config.log, context.isJournal, context.tell);
+  log.info('node', 'starting', { version: context.version, config: file ?? 'built-in defaults' });
   tellWarnings(loaded, log);
   try {
-    await world.serve(config, log, () => {
+    await context.serve(config, log, () => {
       const again = load();
       if (again.ok) tellWarnings(again, log);
       return again;

@@ -3,26 +3,26 @@
 
 import type { Statistics } from '../records/statistics.ts';
 import { askAdmin } from './admin-client.ts';
-import type { ExitCode, OptionValues, World } from './command.ts';
+import type { Context, ExitCode, OptionValues } from './command.ts';
 import { dayOf } from './found.ts';
 import { columns } from './layout.ts';
 import { read, show, withConfig } from './server-command.ts';
 
 const BAR = 30;
 
-export function showStatistics(values: OptionValues, world: World): Promise<ExitCode> {
-  return withConfig('akamu stats', values, world, async (server) => {
+export function showStatistics(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu stats', values, context, async (server) => {
     const answer = await askAdmin(server, 'GET', '/admin/stats');
-    show(values, world, read<Statistics>(answer, 'weeks'), statisticsPage);
+    show(values, context, read<Statistics>(answer, 'weeks'), statisticsPage);
   });
 }
 
-export function showConfig(values: OptionValues, world: World): Promise<ExitCode> {
-  return withConfig('akamu config show', values, world, async (server) => {
+export function showConfig(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu config show', values, context, async (server) => {
     const answer = await askAdmin(server, 'GET', '/admin/config');
     const { config } = read<{ config: object }>(answer, 'config');
     const { stringify } = await import('smol-toml');
-    show(values, world, config, (settings) => `${stringify(withoutNulls(settings))}`);
+    show(values, context, config, (settings) => `${stringify(withoutNulls(settings))}`);
   });
 }
 

@@ -12,7 +12,7 @@ import type { CaDetails } from '../records/authorities.ts';
 import type { Statistics } from '../records/statistics.ts';
 import { AdminFailure, type AskedServer, askAdmin, callAdmin } from './admin-client.ts';
 import { expiryText } from './ca-show.ts';
-import { EXIT, type ExitCode, type OptionValues, type World } from './command.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues } from './command.ts';
 import { facts } from './found.ts';
 import { read, show, withConfig } from './server-command.ts';
 
@@ -59,11 +59,11 @@ const SINGLE_NODE: ClusterHealth = {
   verdict: 'healthy',
 };
 
-export async function showServerStatus(values: OptionValues, world: World): Promise<ExitCode> {
+export async function showServerStatus(values: OptionValues, context: Context): Promise<ExitCode> {
   let isWell = false;
-  const code = await withConfig('akamu status', values, world, async (server) => {
+  const code = await withConfig('akamu status', values, context, async (server) => {
     const status = await fetchStatus(server);
-    show(values, world, status, (shown) => statusText(shown, Date.now()));
+    show(values, context, status, (shown) => statusText(shown, Date.now()));
     isWell = status.healthy;
   });
   return code === EXIT.ok && !isWell ? EXIT.failure : code;

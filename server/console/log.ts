@@ -2,7 +2,7 @@
 // of a certificate.
 // Invariant: a problem is stated in words. Never here: verifying the log (`akamu log verify` does).
 
-import type { LogStatus, NoLog } from '../admin/log.ts';
+import type { LogStatus, NoLog } from '../admin/schemas/log.ts';
 import { type Html, html } from '../welcome/html.ts';
 import { filterForm, searchField } from './controls.ts';
 import { badge, dateTime, day, hostOf, mono, namesText, number, shortSerial } from './format.ts';

@@ -16,7 +16,7 @@ export interface PlacedLine extends AuditPlace {
   readonly text: string;
 }
 
-export interface Outlet {
+export interface AuditSink {
   readonly name: string;
   /** How many lines it can take now. */
   readonly room: number;
@@ -39,13 +39,13 @@ interface Standing extends AuditPlace {
 }
 
 export class AuditFeed {
-  readonly outlet: Outlet;
+  readonly sink: AuditSink;
   readonly #read: ReadPages;
   /** By chain, the last line that was taken. */
   readonly #taken = new Map<string, Standing>();
 
-  constructor(outlet: Outlet, read: ReadPages) {
-    this.outlet = outlet;
+  constructor(sink: AuditSink, read: ReadPages) {
+    this.sink = sink;
     this.#read = read;
   }
 
@@ -55,7 +55,7 @@ export class AuditFeed {
 
   /** The last line of a chain that has surely arrived; undefined before any was passed on. */
   arrived(chain: string): AuditPlace | undefined {
-    const open = this.outlet.pending().find((line) => line.chain === chain);
+    const open = this.sink.pending().find((line) => line.chain === chain);
     if (open !== undefined) return { page: open.page, line: open.line - 1 };
     const taken = this.#taken.get(chain);
     return taken && { page: taken.page, line: taken.line };
@@ -75,7 +75,7 @@ export class AuditFeed {
   async catchUp(): Promise<boolean> {
     let hasMoved = false;
     for (const [chain, { page, line, isBehind }] of this.#taken) {
-      if (!isBehind || this.outlet.room === 0) continue;
+      if (!isBehind || this.sink.room === 0) continue;
       const found = await this.#read(chain, page);
       if (found === undefined) continue;
       const lines = found.pages.flatMap((each) => placed({ ...each, chain }));
@@ -87,8 +87,8 @@ export class AuditFeed {
   }
 
   async #take(chain: string, lines: readonly PlacedLine[], isMore: boolean): Promise<void> {
-    const some = lines.slice(0, this.outlet.room);
-    const isTaken = some.length === 0 || (await this.outlet.take(some));
+    const some = lines.slice(0, this.sink.room);
+    const isTaken = some.length === 0 || (await this.sink.take(some));
     const last = isTaken ? some.at(-1) : undefined;
     const { page, line } = last ?? this.#taken.get(chain)!;
     const isBehind = isMore || !isTaken || some.length < lines.length;

@@ -6,11 +6,11 @@ import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { Log } from '../../io/log.ts';
 import { accountOf, OperatorError } from '../../io/operator-error.ts';
-import type { Outlet, PlacedLine } from './audit-feed.ts';
+import type { AuditSink, PlacedLine } from './audit-feed.ts';
 
 const MODE = 0o640;
 
-export class AuditFile implements Outlet {
+export class AuditFile implements AuditSink {
   readonly name = 'file';
   readonly room: number = Number.POSITIVE_INFINITY;
   readonly #file: string;

@@ -12,7 +12,7 @@ import { Client } from '../../core/testing/client.ts';
 import { Rig } from '../../core/testing/rig.ts';
 import { createLog } from '../../io/log.ts';
 import { until } from '../testing/member.ts';
-import type { Outlet, PlacedLine, ReadPages } from './audit-feed.ts';
+import type { AuditSink, PlacedLine, ReadPages } from './audit-feed.ts';
 import { AuditFile } from './audit-file.ts';
 import { AuditLog } from './audit-log.ts';
 
@@ -57,8 +57,8 @@ class Core {
   readonly read: ReadPages = async (chain) => ({ pages: this.pages(chain), next: null });
 }
 
-function open(core: Core, ...outlets: readonly Outlet[]): AuditLog {
-  const audit = new AuditLog({ outlets, log: LOG, now: () => 0, retrySinkMs: 3_600_000 });
+function open(core: Core, ...sinks: readonly AuditSink[]): AuditLog {
+  const audit = new AuditLog({ sinks, log: LOG, now: () => 0, retrySinkMs: 3_600_000 });
   audit.view = () => core;
   audit.read = core.read;
   core.audit = audit;
@@ -129,7 +129,7 @@ test('a line that was cut off, by a crash or a full disk, takes none after it al
 });
 
 /** A place that has room or not, and forgets with the process what it has not passed on yet. */
-class Place implements Outlet {
+class Place implements AuditSink {
   readonly name = 'place';
   room = 1_000;
   isOpen = true;

@@ -9,7 +9,7 @@ import { type AuditChain, describe, type Event } from '../../core/contract/event
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { auditLine } from '../../core/object/audit-trail.ts';
 import type { Log } from '../../io/log.ts';
-import { AuditFeed, type Outlet, type ReadPages } from './audit-feed.ts';
+import { AuditFeed, type AuditSink, type ReadPages } from './audit-feed.ts';
 import type { OperatorSide } from './engine.ts';
 
 /** Logs an event of the server, and adds it to the audit log. */
@@ -24,7 +24,7 @@ const MAX_WAITING = 5_000;
 const LINES_AT_ONCE = 200;
 
 export interface AuditLogOptions {
-  readonly outlets: readonly Outlet[];
+  readonly sinks: readonly AuditSink[];
   readonly log: Log;
   readonly now: () => number;
   readonly retrySinkMs?: number;
@@ -62,7 +62,7 @@ export class AuditLog {
   constructor(options: AuditLogOptions) {
     this.#options = options;
     const read: ReadPages = (chain, page) => this.read(chain, page);
-    this.#feeds = options.outlets.map((outlet) => new AuditFeed(outlet, read));
+    this.#feeds = options.sinks.map((sink) => new AuditFeed(sink, read));
   }
 
   readonly report: Report = (event) => {
@@ -102,7 +102,7 @@ export class AuditLog {
   async close(): Promise<void> {
     await this.settled();
     this.#cancelTimer();
-    await Promise.all(this.#options.outlets.map((outlet) => outlet.close()));
+    await Promise.all(this.#options.sinks.map((sink) => sink.close()));
     // Closing confirms the last lines, so the next start repeats none.
     await this.#storePositions();
     this.view = () => 'stopped';
@@ -143,7 +143,7 @@ export class AuditLog {
     await this.#storeEvents();
     for (const { unsent } of this.#chains.values()) {
       for (const { passage, told } of unsent.splice(0)) {
-        for (const feed of this.#feeds) await feed.pass(passage, told[feed.outlet.name]);
+        for (const feed of this.#feeds) await feed.pass(passage, told[feed.sink.name]);
       }
     }
     this.#isCatchingUp = false;
@@ -174,10 +174,10 @@ export class AuditLog {
     for (const [chain, state] of this.#chains) {
       if (state.stored === undefined) continue;
       const { name } = state.stored;
-      const told: { [outlet: string]: AuditPlace } = {};
+      const told: { [sink: string]: AuditPlace } = {};
       for (const feed of this.#feeds) {
-        const place = feed.arrived(name) ?? state.stored.told[feed.outlet.name];
-        if (place !== undefined) told[feed.outlet.name] = place;
+        const place = feed.arrived(name) ?? state.stored.told[feed.sink.name];
+        if (place !== undefined) told[feed.sink.name] = place;
       }
       if (sameJson(told, state.stored.told)) continue;
       if (await this.#append(chain, [], told)) state.stored = { name, told };

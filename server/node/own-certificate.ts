@@ -12,13 +12,11 @@ import {
 import type { OwnCertificateCommand } from '../../core/contract/input.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
-import { recallOf } from '../../core/revocation/recall.ts';
 import { toPem } from '../../io/files/pem.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { CertificateAuthority } from '../ca/ca.ts';
 import { generateCaKey } from '../x509/keys.ts';
 import { makeCsr } from '../x509/make-csr.ts';
-import type { OperatorView } from './engine.ts';
 
 const LIFETIME_MS = 30 * DAY_MS;
 
@@ -67,13 +65,6 @@ export function requireApproval(
   const denial = gate({ for: holder, ca: { id, validUntilMs: expiresMs }, identifiers }, nowMs);
   if (denial === undefined) return;
   throw new OperatorError(`cannot issue the ${holder}'s own certificate: ${denial.detail}`);
-}
-
-/** Whether one of ours was revoked, or is to be renewed now: nobody else would tell this server. */
-export async function isWithdrawn(view: OperatorView, serial: string): Promise<boolean> {
-  if (view === 'stopped') return false;
-  const [record] = await view.records.load([{ kind: 'certificate', id: serial }]);
-  return record !== undefined && (record.fields['status'] === 'revoked' || !!recallOf(record));
 }
 
 /** The name that a listener at this URL needs a certificate for. */

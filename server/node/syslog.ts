@@ -17,7 +17,7 @@ import { connect as connectTls } from 'node:tls';
 import { parseSyslogAddress, type SyslogAddress } from '../../io/config/index.ts';
 import { systemRoots } from '../../io/files/system-roots.ts';
 import type { Log } from '../../io/log.ts';
-import type { Outlet, PlacedLine } from './audit-feed.ts';
+import type { AuditSink, PlacedLine } from './audit-feed.ts';
 
 /** RFC 5424 §6.2.1: facility 13, "log audit", and severity 5, "notice". */
 const PRIORITY = 13 * 8 + 5;
@@ -34,7 +34,7 @@ const KEEP_ALIVE_MS = 10_000;
 const TAG = 'akamu';
 const LOGGER = ['-t', 'akamu-audit', '-p', 'authpriv.notice', '--size', '16384'];
 
-export class Syslog implements Outlet {
+export class Syslog implements AuditSink {
   readonly name = 'syslog';
   readonly #address: string;
   readonly #target: SyslogAddress;

@@ -4,7 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { LogStatus } from '../admin/log.ts';
+import type { LogStatus } from '../admin/schemas/log.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { type Member, until } from '../testing/member.ts';
 import { withMembers } from '../testing/members.ts';

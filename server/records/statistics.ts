@@ -59,7 +59,7 @@ const PATIENCE_MS = 300;
 const SHARE = 50;
 
 /** Keeps the figures until they are due again. Has a reader of its own: counting can take seconds. */
-export class StatisticsDesk {
+export class StatisticsService {
   readonly #reader: Reader;
   readonly #nowMs: () => number;
   #latest: Statistics | undefined;

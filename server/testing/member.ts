@@ -35,7 +35,7 @@ import type { Reloaded } from '../node/live-config.ts';
 import { policyOf } from '../node/policy.ts';
 import { openReader, openStore } from '../node/store.ts';
 import { auditChain } from '../records/audit.ts';
-import { StatisticsDesk } from '../records/statistics.ts';
+import { StatisticsService } from '../records/statistics.ts';
 import { readCertificate } from '../x509/certificate.ts';
 import { readCsr } from '../x509/csr.ts';
 import { readPublicKey } from '../x509/public-key.ts';
@@ -90,7 +90,7 @@ export class Member {
   readonly metrics: () => string;
   readonly #server: Server;
   readonly #reader: Reader;
-  readonly #statistics: StatisticsDesk;
+  readonly #statistics: StatisticsService;
   readonly authorities: Map<string, OpenedCa>;
   readonly #policy: ReturnType<typeof policyOf>;
 
@@ -105,7 +105,7 @@ export class Member {
       audit: AuditLog;
       authority: CertificateAuthority;
       reader: Reader;
-      statistics: StatisticsDesk;
+      statistics: StatisticsService;
       authorities: Map<string, OpenedCa>;
     },
     policy: ReturnType<typeof policyOf>,
@@ -138,8 +138,8 @@ export class Member {
       write: (line) => lines.push(line.trimEnd()),
     });
     const { auditFile } = options;
-    const outlets = auditFile === undefined ? [] : [new AuditFile(auditFile, log)];
-    const audit = new AuditLog({ outlets, log, now: Date.now });
+    const sinks = auditFile === undefined ? [] : [new AuditFile(auditFile, log)];
+    const audit = new AuditLog({ sinks, log, now: Date.now });
     const config = configOf(options.caDirectory ?? directory);
     const authority = openCa(config.ca[0]! as Parameters<typeof openCa>[0], {
       nowMs: Date.now(),
@@ -186,7 +186,7 @@ export class Member {
     const first = new FirstLogin();
     const reader = openReader(database);
     audit.read = (chain, page) => auditChain(reader, chain, page);
-    const statistics = new StatisticsDesk(openReader(database));
+    const statistics = new StatisticsService(openReader(database));
     const views = {
       ...{ gossip: peers, operator, first, names: [], refusals: new Refusals(audit.report) },
       server: {

@@ -24,10 +24,11 @@ import { recallOf } from '../../core/revocation/recall.ts';
 import { bodyOf, headerOf, idOf, type RequestFacts } from '../actor/exchange-facts.ts';
 import { serialOfRenewal } from '../actor/serial-number.ts';
 import { POLICY } from '../world/build.ts';
-import { accountStatusOf, isCertifiable, type Shelf } from './model.ts';
+import { accountStatusOf, isCertifiable } from './model.ts';
 import { statusOf } from './model-order.ts';
 import { wrongCurrent, wrongRenewal, wrongWish } from './model-renewal.ts';
 import { speaksFor } from './model-rules.ts';
+import type { Shelf } from './model-types.ts';
 
 /** What is wrong with the form of an answer, whatever it says; undefined when nothing is. */
 export function wrongForm(web: WebRequest, response: WebResponse): string | undefined {

@@ -9,7 +9,7 @@ import {
   registerMember,
   storedStatus,
 } from '../../core/object/records.ts';
-import type { Shelf, StatusText } from './model.ts';
+import type { Shelf, StatusText } from './model-types.ts';
 
 /** The status of an order by its own state and its authorizations' (§7.1.6). */
 export function statusOf(shelf: Shelf, order: Record, nowMs: number): string {

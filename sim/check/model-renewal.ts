@@ -10,7 +10,7 @@ import { certificateSpec, orderSpec, storedStatus } from '../../core/object/reco
 import type { RequestFacts } from '../actor/exchange-facts.ts';
 import { serialIn } from '../actor/serial-number.ts';
 import { POLICY } from '../world/build.ts';
-import type { Shelf, StatusText } from './model.ts';
+import type { Shelf, StatusText } from './model-types.ts';
 
 /** §3.1.1, §3.2: the clock of the node counts; and the CA signs for so long at most. */
 export function isRenewable(wish: Json | undefined, nowMs: number): boolean {

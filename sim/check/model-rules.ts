@@ -8,7 +8,7 @@ import type { Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { authorizationSpec, orderSpec, registerMember } from '../../core/object/records.ts';
 import { KEYED } from '../world/profiles.ts';
-import type { Shelf, StatusText } from './model.ts';
+import type { Shelf, StatusText } from './model-types.ts';
 
 /** A name as an order asks for it. */
 export interface Wish extends Identifier {

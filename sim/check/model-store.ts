@@ -15,7 +15,7 @@ import {
 } from '../../core/object/records.ts';
 import { POLICY } from '../world/build.ts';
 import type { DiskView } from '../world/observation.ts';
-import type { Shelf } from './model.ts';
+import type { Shelf } from './model-types.ts';
 
 /** Which account a key has made, by the key's thumbprint: its id follows from that, on every node. */
 export type Origins = Map<string, string>;

@@ -8,7 +8,8 @@ import type { Plan } from '../plan/plan.ts';
 import { defaultPlan } from '../registry.ts';
 import { run } from '../run.ts';
 import { outcomeOf } from '../scenario/run.ts';
-import { type Attempt, shrink, shrunkScenario, shrunkText } from '../scenario/shrink.ts';
+import { shrink, shrunkScenario, shrunkText } from '../scenario/shrink.ts';
+import type { Attempt } from '../scenario/shrink-search.ts';
 import { CAST } from './registry.ts';
 import type { Command, Session } from './session.ts';
 

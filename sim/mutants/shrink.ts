@@ -4,7 +4,8 @@
 
 import { brokenPromises, outcomeOf } from '../scenario/run.ts';
 import { readScenario } from '../scenario/scenario.ts';
-import { type Attempt, type Shrunk, shrink, shrunkScenario } from '../scenario/shrink.ts';
+import { type Shrunk, shrink, shrunkScenario } from '../scenario/shrink.ts';
+import type { Attempt } from '../scenario/shrink-search.ts';
 import type { Mutant } from './mutant.ts';
 import { runDefective, worldOf } from './prove.ts';
 

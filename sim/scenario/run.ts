@@ -9,7 +9,7 @@ import { describe, timeText } from '../trace/line.ts';
 import type { TraceSink } from '../trace/recorder.ts';
 import type { Observation } from '../world/observation.ts';
 import type { Expectation, Golden, Scenario } from './scenario.ts';
-import type { PlanResult } from './shrink.ts';
+import type { PlanResult } from './shrink-search.ts';
 
 export interface Judged {
   readonly result: Result;

@@ -14,7 +14,7 @@ import {
   type OperatorDecision,
   type Plan,
 } from '../plan/plan.ts';
-import type { Search } from './shrink.ts';
+import type { Search } from './shrink-search.ts';
 
 type Pass = (search: Search) => void;
 

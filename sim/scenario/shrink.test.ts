@@ -5,7 +5,8 @@ import { SECOND } from '../lib/clock.ts';
 import { planFaults } from '../plan/faults.ts';
 import { type Decision, endUs, type Plan, planOf } from '../plan/plan.ts';
 import { readScenario } from './scenario.ts';
-import { type Attempt, shrink, shrunkScenario, shrunkText } from './shrink.ts';
+import { shrink, shrunkScenario, shrunkText } from './shrink.ts';
+import type { Attempt } from './shrink-search.ts';
 
 const PROMISE = 'nothing planted goes wrong';
 

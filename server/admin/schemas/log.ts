@@ -1,8 +1,7 @@
 // Response schemas for the issuance log.
 
-import type { Voter } from '../../../core/issuance-log/status.ts';
+import type { LogStatus as NodeLogStatus, Voter } from '../../../core/issuance-log/status.ts';
 import type { CosignerStatus } from '../../node/cosigners.ts';
-import type { KnownCertificate, KnownEntry, LogStatus, NoLog } from '../log.ts';
 import {
   either,
   flag,
@@ -16,8 +15,54 @@ import {
   time,
 } from '../schema.ts';
 
+/** A certificate that should be in the log. */
+export interface KnownCertificate {
+  readonly serial: string;
+  readonly notBeforeMs: number;
+  /** Of its entry, in base64: of each that it can have. None if the certificate cannot be read. */
+  readonly hashes: readonly string[];
+}
+
+/** This node keeps no log, or cannot now; `fault`: why. */
+export interface NoLog {
+  readonly isOn: false;
+  readonly fault: string | null;
+}
+
+/** How the log stands on this node. */
+export interface LogStatus extends NodeLogStatus {
+  readonly isOn: true;
+  /** The newest checkpoint; null while there is none. */
+  readonly signed: {
+    readonly size: number;
+    readonly hash: string;
+    readonly atMs: number | null;
+  } | null;
+  readonly cosigners: readonly CosignerStatus[];
+  /** What was looked for; null if nothing was. */
+  readonly certificates: readonly PlacedCertificate[] | null;
+  /** More certificates match than are listed. */
+  readonly isTruncated: boolean;
+}
+
+export interface PlacedCertificate {
+  readonly serial: string;
+  readonly names: readonly string[];
+  readonly notBeforeMs: number;
+  /** Of its entry, counted from 0; null: the log has yet to take it in. */
+  readonly place: number | null;
+}
+
+/** What stands at a place of the log. */
+export interface KnownEntry {
+  readonly serial: string;
+  /** DER in base64; null where this node does not have the certificate any more. */
+  readonly der: string | null;
+  /** In base64. */
+  readonly entry: string;
+}
+
 type Checkpoint = NonNullable<LogStatus['signed']>;
-type Match = NonNullable<LogStatus['certificates']>[number];
 
 const SERIAL = text('Serial number, in lowercase hex.');
 const NOT_BEFORE = time('Start of validity');
@@ -41,7 +86,7 @@ const COSIGNER = object<CosignerStatus>('LogCosigner', 'An external cosigner of 
   reason: nullable(text('Why the last cosigning request failed.')),
 });
 
-const MATCH = object<Match>('LogMatch', 'A certificate and its position in the log.', {
+const MATCH = object<PlacedCertificate>('LogMatch', 'A certificate and its position in the log.', {
   serial: SERIAL,
   names: texts('SANs.'),
   notBeforeMs: NOT_BEFORE,

@@ -1,6 +1,6 @@
 // Runs a command line in this process and keeps what it writes.
 
-import type { World } from '../command.ts';
+import type { Context } from '../command.ts';
 import { runCommandLine } from '../run.ts';
 
 export interface CommandRun {
@@ -9,10 +9,10 @@ export interface CommandRun {
   readonly err: string;
 }
 
-/** `world`: what is different. Its `print` sees each piece; what it throws ends the command. */
+/** `context` overrides the defaults. Its `print` sees each piece; what it throws ends the command. */
 export async function runCommand(
   args: readonly string[],
-  { print = () => {}, ...world }: Partial<World> = {},
+  { print = () => {}, ...context }: Partial<Context> = {},
 ): Promise<CommandRun> {
   let [out, err] = ['', ''];
   const code = await runCommandLine(args, {
@@ -27,7 +27,7 @@ export async function runCommand(
     env: {},
     serve: async () => {},
     simulator: async () => (await import('../../../sim/cli/simulator.ts')).simulator('akamu sim'),
-    ...world,
+    ...context,
     print: (text) => {
       out += text;
       print(text);

@@ -1,0 +1,178 @@
+// The four HTTP listeners of `akamu serve` (ACME, admin, CA and gossip), with their routes and TLS
+// certificates.
+
+import type { Server } from 'node:http';
+import type { Server as TlsServer } from 'node:https';
+import { hostname } from 'node:os';
+import { caById } from '../core/contract/policy.ts';
+import { FirstLogin } from './admin/first-login.ts';
+import type { ServerSide } from './admin/route.ts';
+import { programVersion } from './cli/run.ts';
+import { openConsole } from './console/console.ts';
+import { thisMachine } from './host/machine.ts';
+import { adminServer, peerServer, withHealth } from './http/admin.ts';
+import { type GossipListener, gossipListener } from './http/admin-listener.ts';
+import { AdminTls } from './http/admin-tls.ts';
+import { caServer } from './http/ca-listener.ts';
+import { clientsBy } from './http/client-address.ts';
+import { admitClients, clientTrust } from './http/client-certificates.ts';
+import { createServer, edge } from './http/http.ts';
+import { drain } from './http/listen.ts';
+import { type Listeners, openListeners } from './http/listeners.ts';
+import { withLog } from './http/log-route.ts';
+import { exposition, observeRequests } from './http/meter.ts';
+import { withOcsp } from './http/ocsp.ts';
+import { Refusals } from './http/refusals.ts';
+import { identitySource, ListenerTls } from './http/tls.ts';
+import { speakTlsToo } from './http/tls-too.ts';
+import { ownNames } from './node/cluster-options.ts';
+import { answerReader } from './node/mail.ts';
+import { OcspResponses } from './node/ocsp.ts';
+import { isWithdrawn } from './node/own-revocation.ts';
+import type { ServerNode } from './serve-node.ts';
+import { withStartPage } from './welcome/start-page.ts';
+
+/** How long requests in flight may take once the server is told to stop. */
+const DRAIN_MS = 5_000;
+
+type Routes = ReturnType<typeof withLog>;
+
+export class NodeListeners {
+  readonly servers: Listeners;
+  readonly firstLogin: FirstLogin = new FirstLogin();
+  readonly #node: ServerNode;
+  readonly #refusals: Refusals;
+  readonly #acmeTls: ListenerTls | undefined;
+  readonly #adminTls: AdminTls;
+
+  constructor(node: ServerNode) {
+    const { config, engine, metrics, log } = node;
+    this.#node = node;
+    this.#acmeTls = config.tls.enabled ? acmeTls(node) : undefined;
+    const routes = publicRoutes(node);
+    const acme = acmeServer(node, routes, this.#acmeTls);
+    this.#refusals = new Refusals(node.audit.report);
+    const names = ownNames(config, hostname());
+    const admin = this.#adminRoutes(names);
+    this.#adminTls = adminTls(node, names);
+    this.servers = {
+      acme,
+      admin: adminServer(engine, exposition(metrics, engine), admin, log),
+      ca: caServer(engine, routes, log),
+      gossip: peerServer(engine, admin, log),
+    };
+    speakTlsToo(this.servers.admin, this.#adminTls.server);
+    this.#acmeTls?.keep(acme as TlsServer);
+    node.onConfigure = ({ server }) => {
+      this.#acmeTls?.refresh();
+      acme.keepAliveTimeout = server.keepAliveSecs * 1000;
+    };
+  }
+
+  /** Starts listening and returns the addresses in use. */
+  open(): ReturnType<typeof openListeners> {
+    return openListeners(this.#node.config, this.servers);
+  }
+
+  /** Stops renewing the listeners' TLS certificates. */
+  stopRenewals(): void {
+    this.#acmeTls?.close();
+    this.#adminTls.close();
+  }
+
+  /** Drains the listeners. Those that peers use go last: peers call back for the final writes. */
+  async close(): Promise<void> {
+    const { engine, log } = this.#node;
+    const { acme, ca, admin, gossip } = this.servers;
+    await Promise.all([engine.leave(), drain(acme, DRAIN_MS), drain(ca, DRAIN_MS)]);
+    for (const peer of await engine.leave()) {
+      log.warn('gossip', "peer may be missing this node's latest writes", { peer });
+    }
+    await Promise.all([drain(admin, DRAIN_MS), drain(gossip, DRAIN_MS)]);
+    this.#refusals.close();
+  }
+
+  /** The routes for operators and peers: the admin API, the web console and gossip. */
+  #adminRoutes(names: readonly string[]): GossipListener {
+    const { engine, live, log, metrics } = this.#node;
+    const caName = () => live.current.ca.find(({ isDefault }) => isDefault)!.commonName;
+    const views = {
+      gossip: engine.gossip,
+      operator: engine.operator,
+      first: this.firstLogin,
+      refusals: this.#refusals,
+      server: serverSide(this.#node),
+      pages: openConsole(() => ({ caName: caName() })),
+      secret: (label: string) => this.#node.defaultCa.deriveSecret(label),
+      settings: () => live.current.admin,
+      names,
+    };
+    return gossipListener(views, log, metrics);
+  }
+}
+
+/** ACME, OCSP and the issuance log. */
+function publicRoutes(node: ServerNode): Routes {
+  const { config, live, authorities, engine, issuanceLog, log } = node;
+  const client = clientsBy(() => live.current);
+  const observe = observeRequests(node.metrics, log);
+  const ocsp = new OcspResponses({
+    authorities,
+    validityMs: (id) => (caById(node.policy, id) ?? node.policy.cas[0]).crlNextUpdateMs,
+    rootKeyFile: (id) => config.ca.find((ca) => ca.id === id)?.rootKeyFile,
+    answer: engine.answer,
+    nowMs: Date.now,
+  });
+  const acme = edge({ maxBodyBytes: config.server.maxBodyBytes, client }, engine.answer, observe);
+  return withLog(() => issuanceLog.opened?.view(), observe, withOcsp(ocsp, observe, log, acme));
+}
+
+function acmeServer(node: ServerNode, routes: Routes, tls: ListenerTls | undefined): Server {
+  const { config, live, engine, log } = node;
+  const front = withStartPage(
+    () => live.current,
+    () => node.policy.cas[0],
+    routes,
+  );
+  const server = createServer(withHealth(engine, front), log, tls?.options);
+  admitClients(server, config, log);
+  server.keepAliveTimeout = config.server.keepAliveSecs * 1000;
+  return server;
+}
+
+function acmeTls(node: ServerNode): ListenerTls {
+  const { config, engine, log } = node;
+  const source = identitySource(config, () => node.issuer(), engine.record);
+  const trust = clientTrust(config, () => config.ca.map(({ id }) => node.issuer(id)));
+  const isRevoked = (serial: string) => isWithdrawn(engine.operator(), serial);
+  return new ListenerTls(config, source, log, trust, isRevoked);
+}
+
+function adminTls(node: ServerNode, names: readonly string[]): AdminTls {
+  const { config, engine, log } = node;
+  return new AdminTls({
+    config,
+    log,
+    hosts: [...names, ...thisMachine().addresses, '127.0.0.1', '::1'],
+    issuing: () => node.issuer(),
+    issued: engine.record,
+    isWithdrawn: (serial) => isWithdrawn(engine.operator(), serial),
+  });
+}
+
+function serverSide(node: ServerNode): ServerSide {
+  const { live, audit, reader, statistics, authorities, store, issuanceLog, log } = node;
+  const config = () => live.current;
+  return {
+    config,
+    audit,
+    reader,
+    statistics,
+    authorities,
+    reload: (by) => node.reload(by),
+    version: programVersion(),
+    ...(store.sqlite && { sqlite: store.sqlite }),
+    cosigners: () => issuanceLog.opened?.cosigners() ?? [],
+    readMailAnswer: answerReader(config, node.validator.resolver, log),
+  };
+}

@@ -1,0 +1,211 @@
+// The node that `akamu serve` runs: the engine with its CAs, validator, audit log and database
+// readers, and the policy that follows the configuration. It opens no listeners.
+
+import { hostname } from 'node:os';
+import type { Policy } from '../core/contract/policy.ts';
+import type { Config, LoadResult } from '../io/config/index.ts';
+import { sharedSettings } from '../io/config/shared.ts';
+import { createPrimitives } from '../io/crypto/primitives.ts';
+import type { Log } from '../io/log.ts';
+import { createMetrics, type Metrics } from '../io/metrics.ts';
+import type { Reader } from '../io/store/reader.ts';
+import type { Store } from '../io/store/store.ts';
+import { allowedBy } from '../io/validate/address-policy.ts';
+import { readAttestation } from '../io/validate/device-attest-01.ts';
+import { createValidator, type Validator } from '../io/validate/validator.ts';
+import type { CertificateAuthority, OpenedCa } from './ca/ca.ts';
+import { ServiceManager } from './host/service-manager.ts';
+import { watchCore } from './http/meter.ts';
+import { attestationPolicy, attestationRoots } from './node/attestation.ts';
+import { AuditFile } from './node/audit-file.ts';
+import { AuditLog } from './node/audit-log.ts';
+import { type CaFiles, openAuthorities, rememberAuthorities } from './node/authorities.ts';
+import { tellOfEnds } from './node/ca-watch.ts';
+import { advertisedUrl } from './node/cluster-options.ts';
+import { Engine } from './node/engine.ts';
+import type { ClusterOptions } from './node/join.ts';
+import { LiveConfig, type Reloaded } from './node/live-config.ts';
+import { LogUpkeep } from './node/log-upkeep.ts';
+import { mailWayOf } from './node/mail.ts';
+import { keepLog } from './node/node-log.ts';
+import { issuingFrom, issuingOf, policyOf } from './node/policy.ts';
+import { warnOfProfiles } from './node/profiles.ts';
+import { openReader, openStore } from './node/store.ts';
+import { Syslog } from './node/syslog.ts';
+import { auditChain } from './records/audit.ts';
+import { StatisticsService } from './records/statistics.ts';
+import { readCertificate } from './x509/certificate.ts';
+import { readCsr } from './x509/csr.ts';
+import { readPublicKey } from './x509/public-key.ts';
+
+interface NodeOptions {
+  readonly config: Config;
+  readonly readConfig: () => LoadResult;
+  readonly store: Store;
+  readonly log: Log;
+}
+
+type OpenedCas = Awaited<ReturnType<typeof openAuthorities>>;
+
+export class ServerNode {
+  /** The configuration at startup. `live.current` follows reloads. */
+  readonly config: Config;
+  readonly live: LiveConfig;
+  readonly store: Store;
+  readonly log: Log;
+  readonly audit: AuditLog;
+  readonly authorities: Map<string, OpenedCa>;
+  /** The CA files as they were at startup. */
+  readonly caFiles: CaFiles;
+  readonly metrics: Metrics = createMetrics();
+  readonly validator: Validator;
+  readonly issuanceLog: LogUpkeep;
+  readonly engine: Engine;
+  readonly serviceManager: ServiceManager;
+  readonly reader: Reader;
+  readonly statistics: StatisticsService;
+  /** Called after the node has applied a configuration. */
+  onConfigure: (config: Config) => void = () => {};
+  readonly #attestationRoots: ReturnType<typeof attestationRoots>;
+  #policy: Policy;
+
+  static async open(options: NodeOptions): Promise<ServerNode> {
+    const { config, store, log } = options;
+    const audit = openAuditLog(config, log);
+    const cas = await openAuthorities(config, store, log);
+    tellOfEnds({ config: () => config, authorities: cas.authorities, log }, Date.now());
+    return new ServerNode(options, audit, cas);
+  }
+
+  private constructor(options: NodeOptions, audit: AuditLog, { authorities, files }: OpenedCas) {
+    const { config, readConfig, store, log } = options;
+    this.config = config;
+    this.store = store;
+    this.log = log;
+    this.audit = audit;
+    this.authorities = authorities;
+    this.caFiles = files;
+    this.validator = openValidator(config);
+    const reader = (id: string) => this.engine.logReader(id);
+    this.issuanceLog = new LogUpkeep({ config, authorities, reader, log });
+    this.#attestationRoots = attestationRoots(config.attestation);
+    this.#policy = this.#buildPolicy(config);
+    this.engine = this.#createEngine();
+    keepLog(this.engine, this.issuanceLog.opened);
+    audit.view = this.engine.operator;
+    const apply = (next: Config): void => this.configure(next);
+    this.live = new LiveConfig(config, readConfig, apply, log, audit.report);
+    this.serviceManager = new ServiceManager(process.env, log);
+    this.reader = openReader(config.database);
+    audit.read = (chain, page) => auditChain(this.reader, chain, page);
+    this.statistics = new StatisticsService(openReader(config.database));
+  }
+
+  get policy(): Policy {
+    return this.#policy;
+  }
+
+  /** Looked up each time, because renewing a CA replaces its entry. */
+  get defaultCa(): OpenedCa {
+    return this.authorities.get(this.config.ca.find(({ isDefault }) => isDefault)!.id)!;
+  }
+
+  async start(): Promise<void> {
+    await this.engine.start();
+    await rememberAuthorities(this.store, this.authorities);
+  }
+
+  /** The issuer that currently signs for a CA: a successor, once the CA has been re-keyed. */
+  issuer(id: string = this.defaultCa.id): CertificateAuthority {
+    return issuingOf(this.authorities.get(id)!, Date.now());
+  }
+
+  /** Applies a configuration, or reapplies the current one after a CA or the log has changed. */
+  configure(config: Config = this.live.current): void {
+    this.#policy = this.#buildPolicy(config);
+    this.engine.configure(this.#policy, config.gossip?.peers);
+    this.validator.allowPrivateIps(allowedBy(config.server));
+    this.validator.sendBy(mailWayOf(config));
+    this.onConfigure(config);
+  }
+
+  /** Rereads the configuration file. `by` names the operator who asked. */
+  reload(by?: string): Reloaded {
+    return this.serviceManager.whileReloading(() => this.live.reload(by));
+  }
+
+  async close(): Promise<void> {
+    await this.audit.close();
+    // Hand over once more: operators and the audit log may have written since the last time.
+    await this.engine.leave();
+    await Promise.all([this.reader.close(), this.statistics.close()]);
+    // The engine closes first, so that an aborted validation is not recorded as a failure.
+    await this.engine.close();
+    this.validator.close();
+  }
+
+  #buildPolicy(config: Config): Policy {
+    const roots = this.#attestationRoots;
+    const policy = {
+      ...policyOf(config, this.authorities, Date.now(), this.issuanceLog.policy),
+      ...(roots && { attestation: attestationPolicy(roots, config.attestation) }),
+    };
+    warnOfProfiles(config, issuingFrom(this.authorities, Date.now()), this.log);
+    return policy;
+  }
+
+  #createEngine(): Engine {
+    const { config, store, authorities, validator, log } = this;
+    const readers = { readCsr, readCertificate, readAttestation, judgeSpki: readPublicKey };
+    return new Engine(
+      {
+        // A restart after a failure needs a new connection.
+        open: async (how) => (how.mustExist ? await openStore(config.database, how) : store),
+        primitives: createPrimitives(readers),
+        authorities,
+        validator,
+        log,
+        audited: this.audit.audited,
+        watch: watchCore(this.metrics),
+        cluster: this.#clusterOptions(),
+        recordDir: config.debug.recordDir,
+      },
+      this.#policy,
+    );
+  }
+
+  /** Undefined in single-node mode. */
+  #clusterOptions(): ClusterOptions | undefined {
+    const { config, log, metrics, defaultCa: authority } = this;
+    const { gossip } = config;
+    if (gossip === undefined || gossip.peers.length === 0) {
+      log.info('gossip', 'no peers configured — loop disabled');
+    }
+    if (gossip === undefined) return undefined;
+    const url = advertisedUrl(config, hostname());
+    const settings = () => sharedSettings(this.live.current);
+    return { config: gossip, url, authority, log, metrics, settings };
+  }
+}
+
+function openAuditLog({ server }: Config, log: Log): AuditLog {
+  const { auditLogFile, auditSyslog } = server;
+  const sinks = [
+    ...(auditLogFile === undefined ? [] : [new AuditFile(auditLogFile, log)]),
+    ...(auditSyslog === undefined ? [] : [new Syslog(auditSyslog, log)]),
+  ];
+  return new AuditLog({ sinks, log, now: Date.now });
+}
+
+function openValidator(config: Config): Validator {
+  const { server } = config;
+  const { dnsResolverAddr } = server;
+  const validator = createValidator({
+    httpPort: server.httpValidationPort,
+    tlsAlpnPort: server.tlsAlpnValidationPort,
+    allowPrivateIps: allowedBy(server),
+    ...(dnsResolverAddr !== undefined && { dnsServers: [dnsResolverAddr] }),
+  });
+  validator.sendBy(mailWayOf(config));
+  return validator;
+}
