@@ -5,10 +5,10 @@
 // Never here: deciding what is worth saying, and secrets: callers redact them first.
 
 import { fstatSync } from 'node:fs';
+import type { LogLevel } from '../core/contract/event.ts';
 import { plainJson } from './printable.ts';
 
 export const LOG_LEVELS = ['error', 'warn', 'info', 'debug'] as const;
-export type LogLevel = (typeof LOG_LEVELS)[number];
 
 export const LOG_FORMATS = ['text', 'json'] as const;
 export type LogFormat = (typeof LOG_FORMATS)[number];

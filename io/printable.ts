@@ -43,3 +43,22 @@ export function firstOf(entries: readonly string[], max: number): readonly strin
   if (entries.length <= max) return entries;
   return [...entries.slice(0, max), `and ${entries.length - max} more`];
 }
+
+/** The UTC date, such as `2026-01-31`. */
+export function dayOf(ms: number): string {
+  return new Date(ms).toISOString().slice(0, 10);
+}
+
+/** Breaks text into lines at spaces. */
+export function wrap(text: string, width: number): readonly string[] {
+  const lines: string[] = [];
+  let line = '';
+  for (const word of text.split(' ')) {
+    if (line !== '' && line.length + 1 + word.length > width) {
+      lines.push(line);
+      line = '';
+    }
+    line += line === '' ? word : ` ${word}`;
+  }
+  return [...lines, line];
+}

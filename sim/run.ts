@@ -158,7 +158,7 @@ function isForLog(world: Simulation, reason: string): boolean {
 
 function conclude(world: Simulation, recorder: Recorder): void {
   for (const checker of recorder.checkers) {
-    for (const finding of checker.atEnd(world)) recorder.report(checker.name, finding);
+    for (const finding of checker.atEnd?.(world) ?? []) recorder.report(checker.name, finding);
     for (const [name, count] of checker.marks?.() ?? []) recorder.mark(name, count);
   }
 }

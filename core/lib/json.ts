@@ -98,6 +98,7 @@ function isStorable(value: Json): boolean {
   return Object.entries(value).every(([name, entry]) => isStorable(name) && isStorable(entry));
 }
 
-function bad(reason: string): Reading<Json> {
+/** A failed `Reading`. */
+export function bad(reason: string): { readonly ok: false; readonly reason: string } {
   return { ok: false, reason };
 }

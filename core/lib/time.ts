@@ -35,7 +35,8 @@ export function lasting(ms: number): string {
   return counted(Math.floor(hours * 60), 'minute');
 }
 
-function counted(count: number, unit: string): string {
+/** `1 day`, `2 days`. */
+export function counted(count: number, unit: string): string {
   return `${count} ${unit}${count === 1 ? '' : 's'}`;
 }
 

@@ -3,6 +3,7 @@
 // A complaint never repeats the value of a secret. Never here: where the value stands in the file,
 // relations to other values (relations.ts).
 
+import { isJsonObject } from '../../core/lib/json.ts';
 import { nearest } from '../../core/lib/suggest.ts';
 import { quote } from './error.ts';
 import { isSecret } from './secrets.ts';
@@ -43,9 +44,7 @@ export function checkValue(name: string, setting: Leaf, value: unknown): readonl
 }
 
 export function isTable(value: unknown): value is Readonly<Record<string, unknown>> {
-  return (
-    typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Date)
-  );
+  return isJsonObject(value) && !(value instanceof Date);
 }
 
 /** What a TOML value is, in TOML's words. */

@@ -3,6 +3,7 @@
 // Invariant: as written it parses to the defaults; with the `#` of every commented setting removed
 // it parses too. Settings are commented as `#key`, words as `# word`.
 
+import { wrap } from '../printable.ts';
 import { isSecret } from './secrets.ts';
 import { SCHEMA } from './setting/schema.ts';
 import {
@@ -105,14 +106,5 @@ function facts(setting: Leaf): readonly string[] {
 }
 
 function comment(text: string): string[] {
-  const lines: string[] = [];
-  let line = '#';
-  for (const word of text.split(' ')) {
-    if (line.length + 1 + word.length > WIDTH) {
-      lines.push(line);
-      line = '#';
-    }
-    line += ` ${word}`;
-  }
-  return [...lines, line];
+  return wrap(text, WIDTH - 2).map((line) => `# ${line}`);
 }

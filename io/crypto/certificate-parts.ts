@@ -3,7 +3,14 @@
 // Invariant: no extension stands twice.
 
 import { contextTag, TAG } from './der.ts';
-import { childrenOf, DerError, DerReader, objectIdentifierOf, readDer } from './der-reader.ts';
+import {
+  childrenOf,
+  DerError,
+  DerReader,
+  objectIdentifierOf,
+  readDer,
+  readSequence,
+} from './der-reader.ts';
 
 export interface CertificateParts {
   /** DER of the names. */
@@ -23,7 +30,7 @@ const WHAT = 'the certificate';
 
 /** Throws DerError. */
 export function readCertificateParts(der: Uint8Array): CertificateParts {
-  const outer = new DerReader(readDer(der, TAG.sequence, WHAT).content, WHAT);
+  const outer = readSequence(der, WHAT);
   const fields = new DerReader(outer.next(TAG.sequence, 'its signed part').content, WHAT);
   fields.optional(contextTag(0, 'constructed'), 'its version');
   fields.next(TAG.integer, 'its serial number');

@@ -289,3 +289,8 @@ function latin1(octets: Uint8Array): string {
 function hexByte(octet: number): string {
   return `0x${octet.toString(16).padStart(2, '0')}`;
 }
+
+/** A reader for the fields of the SEQUENCE that `der` encodes. */
+export function readSequence(der: Uint8Array, what: string): DerReader {
+  return new DerReader(readDer(der, TAG.sequence, what).content, what);
+}

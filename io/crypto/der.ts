@@ -2,7 +2,7 @@
 // the encoders. Reading is in der-reader.ts.
 // Invariant: what is encoded here, der-reader.ts reads, and encoded again it is the same bytes.
 
-import { concatBytes, toUtf8 } from '../../core/lib/bytes.ts';
+import { concatBytes, fromHex, toUtf8 } from '../../core/lib/bytes.ts';
 import { formatTime } from '../../core/lib/time.ts';
 
 /** Identifier bytes of the universal types (X.690 §8.1.2) that X.509 and CMS use. */
@@ -83,7 +83,7 @@ export function nullValue(): Uint8Array {
 export function integer(value: number | bigint): Uint8Array {
   if (value < 0) throw new RangeError('integer() encodes non-negative values only');
   const digits = BigInt(value).toString(16);
-  return unsignedInteger(hexToBytes(digits.length % 2 === 0 ? digits : `0${digits}`));
+  return unsignedInteger(fromHex(digits.length % 2 === 0 ? digits : `0${digits}`)!);
 }
 
 /** INTEGER of a big-endian magnitude of any length; leading zeros are dropped. */
@@ -161,11 +161,4 @@ function base128(arc: bigint): Uint8Array {
   const septets = [Number(arc & 0x7fn)];
   for (let rest = arc >> 7n; rest > 0n; rest >>= 7n) septets.unshift(Number(rest & 0x7fn) | 0x80);
   return Uint8Array.from(septets);
-}
-
-function hexToBytes(digits: string): Uint8Array {
-  const bytes = new Uint8Array(digits.length / 2);
-  for (let i = 0; i < bytes.length; i++)
-    bytes[i] = Number.parseInt(digits.slice(2 * i, 2 * i + 2), 16);
-  return bytes;
 }

@@ -14,7 +14,7 @@ import {
   sequence,
   TAG,
 } from './der.ts';
-import { DerReader, type DerValue, objectIdentifierOf, readDer } from './der-reader.ts';
+import { DerReader, type DerValue, objectIdentifierOf, readSequence } from './der-reader.ts';
 
 /** The tag of otherName in a GeneralName (RFC 5280 §4.2.1.6). */
 export const OTHER_NAME: number = contextTag(0, 'constructed');
@@ -43,7 +43,7 @@ export function readDeviceName({ content }: DerValue): DeviceName | undefined {
   if (type !== PERMANENT_IDENTIFIER && type !== HARDWARE_MODULE_NAME) return undefined;
   const isModule = type === HARDWARE_MODULE_NAME;
   const what = isModule ? 'a HardwareModuleName' : 'a PermanentIdentifier';
-  const parts = new DerReader(readDer(value.content, TAG.sequence, what).content, what);
+  const parts = readSequence(value.content, what);
   const before = parts.optional(TAG.objectIdentifier, 'its object identifier');
   const serial = parts.optional(isModule ? TAG.octetString : TAG.utf8String, 'its serial number');
   const oid = before ?? parts.optional(TAG.objectIdentifier, 'its object identifier');

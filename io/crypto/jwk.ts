@@ -7,7 +7,7 @@
 import { ed25519 } from '@noble/curves/ed25519.js';
 import type { Jwk } from '../../core/contract/primitives.ts';
 import { concatBytes, fromBase64Url } from '../../core/lib/bytes.ts';
-import type { Reading } from '../../core/lib/json.ts';
+import { bad, isJsonObject, type Reading } from '../../core/lib/json.ts';
 import { bitString, integer, nullValue, objectIdentifier, sequence } from './der.ts';
 
 export interface KeyMaterial {
@@ -57,7 +57,7 @@ const FAMILIES: { readonly [kty: string]: { required: readonly string[]; read: R
 
 /** Reads a JWK of any supported kind. The reason of a refusal is a sentence for the client. */
 export function readJwk(input: unknown): Reading<KeyMaterial> {
-  if (typeof input !== 'object' || input === null || Array.isArray(input)) {
+  if (!isJsonObject(input)) {
     return bad('the key is not a JSON object');
   }
   const members = input as { readonly [name: string]: unknown };
@@ -157,8 +157,4 @@ function namesOf(table: object): string {
 
 function good(jwk: Jwk, spki: Uint8Array): Reading<KeyMaterial> {
   return { ok: true, value: { jwk, spki } };
-}
-
-function bad(reason: string): { readonly ok: false; readonly reason: string } {
-  return { ok: false, reason };
 }

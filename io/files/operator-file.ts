@@ -3,6 +3,7 @@
 // with its name and the fix.
 
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
+import { errorCode } from '../../core/lib/errors.ts';
 import { OperatorError } from '../operator-error.ts';
 
 /** Far more than anything that people write by hand, or than the roots of all public CAs. */
@@ -111,7 +112,7 @@ function readMore(descriptor: number, buffer: Buffer): number {
     try {
       return readSync(descriptor, buffer);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') throw error;
+      if (errorCode(error) !== 'EAGAIN') throw error;
       Atomics.wait(NEVER, 0, 0, PAUSE_MS);
     }
   }

@@ -23,7 +23,7 @@ import {
   time,
   unsignedInteger,
 } from '../crypto/der.ts';
-import { DerReader, readDer, wholeBitsOf } from '../crypto/der-reader.ts';
+import { DerReader, readSequence, wholeBitsOf } from '../crypto/der-reader.ts';
 import { kemSpki } from '../crypto/ml-kem.ts';
 import { keyIdentifier } from './kem.ts';
 
@@ -123,7 +123,7 @@ interface CertificateParts {
 
 function partsOf(der: Uint8Array): CertificateParts {
   const what = 'the certificate';
-  const outer = new DerReader(readDer(der, TAG.sequence, what).content, what);
+  const outer = readSequence(der, what);
   const tbs = outer.next(TAG.sequence, 'the signed part');
   const algorithm = outer.next(TAG.sequence, 'the algorithm').bytes;
   const signature = wholeBitsOf(outer.next(TAG.bitString, 'the signature'), 'the signature');

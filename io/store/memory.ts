@@ -2,11 +2,19 @@
 // outlives the store as a file would.
 // Invariant: nothing handed in or out is shared with what is kept.
 
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Loaded } from '../../core/contract/input.ts';
 import { meets, type Selection } from '../../core/crdt/columns.ts';
 import type { Record, RecordKey } from '../../core/crdt/record.ts';
 import { isSatisfiable, recordOf, requireKey, requireLimit, requireMeta, rowOf } from './row.ts';
-import { type Batch, type Query, type Store, StoreError, type StoreStats } from './store.ts';
+import {
+  type Batch,
+  type Query,
+  type Store,
+  StoreCounters,
+  StoreError,
+  type StoreStats,
+} from './store.ts';
 
 /** What survives a reopening. */
 export interface MemoryDisk {
@@ -20,15 +28,13 @@ interface StoredEntry {
   readonly record: Record;
 }
 
-type Counters = { -readonly [K in keyof StoreStats]: StoreStats[K] };
-
 export function memoryDisk(): MemoryDisk {
   return { rows: new Map(), meta: new Map() };
 }
 
 export class MemoryStore implements Store {
   readonly #disk: MemoryDisk;
-  readonly #stats: Counters = { commits: 0, recordsWritten: 0, reads: 0, recordsRead: 0 };
+  readonly #stats = new StoreCounters();
   #refusal: StoreError | undefined;
   #nextFailure: string | undefined;
 
@@ -55,7 +61,7 @@ export class MemoryStore implements Store {
   load(keys: readonly RecordKey[]): Promise<(Record | undefined)[]> {
     return this.#answer(() => {
       const found = keys.map((key) => this.#disk.rows.get(rowKey(key)));
-      this.#count(keys.length, found.filter((entry) => entry !== undefined).length);
+      this.#stats.read(keys.length, found.filter((entry) => entry !== undefined).length);
       return found.map((entry) => entry && copyOf(entry));
     });
   }
@@ -90,7 +96,7 @@ export class MemoryStore implements Store {
 
   meta(): Promise<Map<string, string>> {
     return this.#answer(() => {
-      this.#count(1, 0);
+      this.#stats.read(1, 0);
       return new Map(this.#disk.meta);
     });
   }
@@ -100,7 +106,7 @@ export class MemoryStore implements Store {
   }
 
   stats(): StoreStats {
-    return { ...this.#stats };
+    return this.#stats.snapshot();
   }
 
   async close(): Promise<void> {
@@ -128,8 +134,7 @@ export class MemoryStore implements Store {
       if (value === null) meta.delete(name);
       else meta.set(name, value);
     }
-    this.#stats.commits += 1;
-    this.#stats.recordsWritten += entries.length;
+    this.#stats.committed(entries.length);
   }
 
   #page(
@@ -139,13 +144,8 @@ export class MemoryStore implements Store {
   ): Record[] {
     const entries = [...this.#disk.rows.values()].filter(({ record }) => wanted(record));
     const page = entries.sort((a, b) => order(a.record, b.record)).slice(0, limit);
-    this.#count(1, page.length);
+    this.#stats.read(1, page.length);
     return page.map(copyOf);
-  }
-
-  #count(reads: number, records: number): void {
-    this.#stats.reads += reads;
-    this.#stats.recordsRead += records;
   }
 }
 
@@ -174,8 +174,4 @@ function bySeq(a: Record, b: Record): number {
 /** UTF-8 order, which differs from that of code units beyond U+FFFF. */
 function compareBytes(a: string, b: string): number {
   return Buffer.compare(Buffer.from(a), Buffer.from(b));
-}
-
-function nextTurn(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
 }

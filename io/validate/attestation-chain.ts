@@ -8,7 +8,7 @@ import { X509Certificate } from 'node:crypto';
 import { equalBytes, fromBase64 } from '../../core/lib/bytes.ts';
 import { readCertificateParts } from '../crypto/certificate-parts.ts';
 import { TAG } from '../crypto/der.ts';
-import { DerReader, readDer, smallIntegerOf } from '../crypto/der-reader.ts';
+import { readSequence, smallIntegerOf } from '../crypto/der-reader.ts';
 import type { CborValue } from './cbor-reader.ts';
 
 /** Why an attestation does not count, in a sentence for whoever runs the device. */
@@ -108,7 +108,7 @@ function pathLengthOf(issuer: X509Certificate): number {
   const what = 'basicConstraints';
   const value = extensionsOf(issuer).get(BASIC_CONSTRAINTS);
   if (value === undefined) return 0;
-  const fields = new DerReader(readDer(value, TAG.sequence, what).content, what);
+  const fields = readSequence(value, what);
   fields.optional(TAG.boolean, 'cA');
   const length = fields.optional(TAG.integer, 'pathLenConstraint');
   return length === undefined ? MAX_CERTIFICATES : smallIntegerOf(length, 'pathLenConstraint');

@@ -6,7 +6,7 @@
 import { verify } from 'node:crypto';
 import { toUtf8 } from '../../core/lib/bytes.ts';
 import { TAG } from '../crypto/der.ts';
-import { DerReader, readDer, textOf, unsignedOf } from '../crypto/der-reader.ts';
+import { readDer, readSequence, textOf, unsignedOf } from '../crypto/der-reader.ts';
 import type { Proof, Statement } from './attestation.ts';
 import { type AttestingCertificate, refuse } from './attestation-chain.ts';
 import { readCbor } from './cbor-reader.ts';
@@ -58,10 +58,7 @@ function serialsIn(extensions: AttestingCertificate['extensions']): readonly str
     serials.push(String(magnitude.reduce((sum, byte) => sum * 256n + BigInt(byte), 0n)));
   }
   if (managed !== undefined) {
-    const fields = new DerReader(
-      readDer(managed, TAG.sequence, 'the device').content,
-      'the device',
-    );
+    const fields = readSequence(managed, 'the device');
     serials.push(textOf(fields.any('its id')));
   }
   return serials.filter((serial) => serial !== undefined);

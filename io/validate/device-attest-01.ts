@@ -12,6 +12,7 @@ import {
   type AttestedKey,
 } from '../../core/contract/attestation.ts';
 import type { DeviceName } from '../../core/contract/device.ts';
+import { errorCode } from '../../core/lib/errors.ts';
 import type { Reading } from '../../core/lib/json.ts';
 import { TAG } from '../crypto/der.ts';
 import { childrenOf, DerError, readDer } from '../crypto/der-reader.ts';
@@ -27,7 +28,7 @@ import {
 import { readStep } from './attestation-step.ts';
 import { readTpm } from './attestation-tpm.ts';
 import { CborError, type CborMap, type CborValue, readCbor } from './cbor-reader.ts';
-import { cleaned, errorCode, quoted } from './failure.ts';
+import { cleaned, quoted } from './failure.ts';
 
 type Reader = (statement: Statement, certificate: AttestingCertificate) => Proof;
 

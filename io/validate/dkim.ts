@@ -3,6 +3,7 @@
 // whole body, its sender and its subject.
 
 import { createHash, createPublicKey, type KeyObject, verify } from 'node:crypto';
+import { errorMessage } from '../../core/lib/errors.ts';
 import { quoted } from './failure.ts';
 import type { Entity, HeaderField } from './mail-message.ts';
 import { NoSuchRecord, type Resolver } from './resolver.ts';
@@ -117,7 +118,7 @@ async function keyAt(
   try {
     texts = await resolver.texts(place);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     return error instanceof NoSuchRecord ? { reason } : { reason, mayPass: true };
   }
   const record = texts.map(readTags).find((found) => found?.has('p'));

@@ -2,6 +2,7 @@
 // `cleaned` is one line, bounded, without control characters.
 
 import type { ValidationFailure } from '../../core/contract/validation.ts';
+import { errorCode, errorMessage } from '../../core/lib/errors.ts';
 import { ownValue } from '../../core/lib/json.ts';
 import { printable } from '../printable.ts';
 
@@ -52,13 +53,7 @@ export function reasonOf(error: unknown): string {
   const code = errorCode(error);
   const sentence = code === undefined ? undefined : ownValue(SYSTEM_ERRORS, code);
   if (sentence !== undefined) return sentence;
-  return error instanceof Error ? error.message : String(error);
-}
-
-/** Node's `error.code`, when there is one. */
-export function errorCode(error: unknown): string | undefined {
-  const code = error instanceof Error ? (error as NodeJS.ErrnoException).code : undefined;
-  return typeof code === 'string' ? code : undefined;
+  return errorMessage(error);
 }
 
 const SYSTEM_ERRORS: Readonly<Record<string, string>> = {

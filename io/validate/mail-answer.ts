@@ -6,6 +6,7 @@
 import { readIdentifier } from '../../core/contract/identifier.ts';
 import type { MailReplyCommand } from '../../core/contract/input.ts';
 import { domainOf } from '../../core/contract/mail-address.ts';
+import { bad } from '../../core/lib/json.ts';
 import { isSignedBy } from './authentication-results.ts';
 import { doubtOfDkim } from './dkim.ts';
 import { messageIdOf } from './email-reply-00.ts';
@@ -36,16 +37,16 @@ const END = '-----END ACME RESPONSE-----';
 
 export async function readAnswer(bytes: Uint8Array, judge: Judge): Promise<AnswerReading> {
   const mail = readMail(bytes);
-  if (typeof mail === 'string') return refused(`not a valid email: ${mail}`);
+  if (typeof mail === 'string') return bad(`not a valid email: ${mail}`);
   const twice = SINGLE.find((name) => valuesOf(mail, name).length > 1);
-  if (twice !== undefined) return refused(`the email has more than one "${twice}" header`);
+  if (twice !== undefined) return bad(`the email has more than one "${twice}" header`);
   const long = SINGLE.find((name) => (valuesOf(mail, name)[0] ?? '').length > MAX_VALUE);
-  if (long !== undefined) return refused(`the email's "${long}" header is too long`);
+  if (long !== undefined) return bad(`the email's "${long}" header is too long`);
   const token = tokenIn(mail);
   if (token === undefined)
-    return refused('the Subject header is not a reply to an ACME challenge from this CA');
+    return bad('the Subject header is not a reply to an ACME challenge from this CA');
   const from = senderOf(mail);
-  if (from === undefined) return refused('the email must have exactly one sender');
+  if (from === undefined) return bad('the email must have exactly one sender');
   const answer = { token, from };
   const fault = faultOf(mail, token, judge.from);
   if (fault !== undefined) return { ok: true, value: { ...answer, fault } };
@@ -114,8 +115,4 @@ function responseIn(text: string): string | undefined {
     .replace(/\s+/g, '')
     .slice(0, 100)
     .replace(/=+$/, '');
-}
-
-function refused(reason: string): AnswerReading {
-  return { ok: false, reason };
 }

@@ -7,10 +7,11 @@
 
 import { promises as dns } from 'node:dns';
 import { canonicalIp } from '../../core/contract/ip-address.ts';
+import { errorCode } from '../../core/lib/errors.ts';
 import { ownValue } from '../../core/lib/json.ts';
 import { parseHostPort } from '../config/setting/address.ts';
 import { askForCaa, type CaaProperty } from './caa-answer.ts';
-import { cleaned, errorCode, failed, ProbeFailure, reasonOf } from './failure.ts';
+import { cleaned, failed, ProbeFailure, reasonOf } from './failure.ts';
 import { FileStamp, HOSTS_FILE, HostsFile } from './hosts-file.ts';
 import type { ValidationLimits } from './limits.ts';
 import { isLoopbackHost, ownAddresses } from './own-addresses.ts';

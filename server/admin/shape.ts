@@ -2,6 +2,8 @@
 // Invariant: what comes out has the type that the shape says, and no member that it does not name;
 // every refusal says what to send.
 
+import { isJsonObject } from '../../core/lib/json.ts';
+
 interface Common {
   /** One sentence, for the documentation. */
   readonly doc: string;
@@ -47,7 +49,7 @@ const MAX_LENGTH = 4_096;
 
 /** Reads a JSON body; none at all is an empty one. Throws a Mistake. */
 export function readBody(shape: Shape, body: unknown = {}): Values<Shape> {
-  if (typeof body !== 'object' || body === null || Array.isArray(body)) {
+  if (!isJsonObject(body)) {
     throw new Mistake('the request body must be a JSON object', bodyFix(shape));
   }
   return read(shape, new Map(Object.entries(body)), 'field');

@@ -9,10 +9,10 @@ import type { NameConstraints, Subtrees } from '../../core/contract/name-constra
 import { contextTag, TAG } from '../../io/crypto/der.ts';
 import {
   childrenOf,
-  DerReader,
   type DerValue,
   objectIdentifierOf,
   readDer,
+  readSequence,
 } from '../../io/crypto/der-reader.ts';
 import type { Certificate } from '../x509/certificate.ts';
 import { findExtension } from '../x509/extension-reader.ts';
@@ -53,7 +53,7 @@ export function readPurposes(value: Uint8Array): ReadonlySet<string> {
 
 function readNameConstraints(value: Uint8Array): { names: NameConstraints; hasSubjects: boolean } {
   const what = 'nameConstraints';
-  const fields = new DerReader(readDer(value, TAG.sequence, what).content, what);
+  const fields = readSequence(value, what);
   const permitted = basesOf(fields.optional(contextTag(0, 'constructed'), 'permittedSubtrees'));
   const excluded = basesOf(fields.optional(contextTag(1, 'constructed'), 'excludedSubtrees'));
   fields.end();
@@ -73,7 +73,7 @@ function basesOf(subtrees: DerValue | undefined): readonly DerValue[] {
   if (subtrees === undefined) return [];
   return childrenOf(subtrees, 'the subtrees').map((subtree) => {
     const what = 'a subtree';
-    return new DerReader(readDer(subtree.bytes, TAG.sequence, what).content, what).any('its base');
+    return readSequence(subtree.bytes, what).any('its base');
   });
 }
 

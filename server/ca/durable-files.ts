@@ -16,6 +16,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import { errorCode } from '../../core/lib/errors.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 
 export interface NewFile {
@@ -38,7 +39,7 @@ export function readIfPresent(path: string): string | undefined {
   try {
     return readFileSync(path, 'latin1');
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    if (errorCode(error) === 'ENOENT') return undefined;
     throw error;
   }
 }
@@ -69,7 +70,7 @@ export function settle(path: string): void {
   try {
     renameSync(pendingPath(path), path);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || !existsSync(path)) throw error;
+    if (errorCode(error) !== 'ENOENT' || !existsSync(path)) throw error;
   }
   const directory = openSync(dirname(path), 'r');
   try {

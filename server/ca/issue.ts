@@ -7,6 +7,7 @@ import { csrNamesMistake } from '../../core/contract/identifier.ts';
 import type { IssueRequest, IssueResult } from '../../core/contract/issuance.ts';
 import { canonical } from '../../core/crdt/canonical.ts';
 import { fromBase64Url, toHex } from '../../core/lib/bytes.ts';
+import { errorMessage } from '../../core/lib/errors.ts';
 import { type CertificatePlan, signCertificate } from '../x509/certificate.ts';
 import { type Csr, readFullCsr } from '../x509/csr.ts';
 import type { Issuer } from '../x509/issuer.ts';
@@ -47,7 +48,7 @@ export function orRefused<T>(make: () => T): T | Refused {
   try {
     return make();
   } catch (error) {
-    return refused('serverInternal', error instanceof Error ? error.message : String(error));
+    return refused('serverInternal', errorMessage(error));
   }
 }
 

@@ -2,6 +2,7 @@
 // Invariant: the certificate file gets its name last, so a CA is there entirely or not. A root that
 // is already there is used.
 
+import { errorCode } from '../../core/lib/errors.ts';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
 import { toPem } from '../../io/files/pem.ts';
 import { type Certificate, signCertificate } from '../x509/certificate.ts';
@@ -104,7 +105,7 @@ function lock(file: NewFile): boolean {
     writePending(file);
     return true;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
+    if (errorCode(error) === 'EEXIST') return false;
     throw error;
   }
 }

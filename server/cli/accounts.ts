@@ -2,6 +2,7 @@
 // which key they came in.
 // Invariant: the secret of a key is printed once, when it is made.
 
+import { dayOf } from '../../io/printable.ts';
 import type { AccountDetails, AccountItem } from '../records/accounts.ts';
 import type { BindingItem } from '../records/bindings.ts';
 import type { OrderDetails, OrderItem } from '../records/orders.ts';
@@ -9,7 +10,6 @@ import { ACCOUNT_STATES, ORDER_STATES } from '../records/states.ts';
 import { askAdmin } from './admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import {
-  dayOf,
   facts,
   fetchFound,
   limitIn,

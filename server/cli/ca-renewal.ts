@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { equalBytes } from '../../core/lib/bytes.ts';
 import type { CaConfig, Config } from '../../io/config/index.ts';
 import { toPem } from '../../io/files/pem.ts';
+import { dayOf } from '../../io/printable.ts';
 import { readCertFile } from '../ca/checks.ts';
 import { CaError, caPaths, type CaConfig as PlainCaConfig } from '../ca/config.ts';
 import { replaceFile } from '../ca/durable-files.ts';
@@ -184,10 +185,9 @@ async function hand(
 }
 
 function renewedText({ ca, notAfterMs, hasNewKey, rootUntilMs, file }: Renewed): string {
-  const day = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
   const what =
     `${hasNewKey ? 'a new key and ' : ''}a new intermediate certificate, valid until ` +
-    `${day(notAfterMs)}`;
+    `${dayOf(notAfterMs)}`;
   const when = hasNewKey ? 'in two minutes' : 'shortly';
   const next =
     file === undefined
@@ -195,7 +195,7 @@ function renewedText({ ca, notAfterMs, hasNewKey, rootUntilMs, file }: Renewed):
       : `saved to ${file}: start the server, and copy the file to the other nodes`;
   const lines = [`CA ${ca} has ${what}; ${next}`];
   if (rootUntilMs !== undefined) {
-    const by = `by ${day(rootUntilMs)}`;
+    const by = `by ${dayOf(rootUntilMs)}`;
     lines.push(`the root certificate was renewed too: clients must install it from /ca/root ${by}`);
   }
   return `${lines.join('\n')}\n`;

@@ -1,12 +1,13 @@
 // `akamu ca show`: one CA of the running server, with its chain and URLs.
 // Invariant: it only reads. Never here: where the facts come from (server/records/authorities.ts).
 
-import { DAY_MS } from '../../core/lib/time.ts';
+import { counted, DAY_MS } from '../../core/lib/time.ts';
+import { dayOf } from '../../io/printable.ts';
 import type { CaList } from '../admin/authorities.ts';
 import type { CaDetails, ChainCertificate, Endpoint } from '../records/authorities.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
 import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
-import { dayOf, facts } from './found.ts';
+import { facts } from './found.ts';
 import { read, show, withConfig } from './server-command.ts';
 
 export function showCa(values: OptionValues, context: Context): Promise<ExitCode> {
@@ -49,8 +50,7 @@ function caText(ca: CaDetails, nowMs: number): string {
 /** Such as `2027-01-31 (in 36 days)`. */
 export function expiryText(ms: number, nowMs: number): string {
   const days = Math.floor((ms - nowMs) / DAY_MS);
-  const long =
-    days < 730 ? `${days} day${days === 1 ? '' : 's'}` : `${Math.round(days / 365.25)} years`;
+  const long = days < 730 ? counted(days, 'day') : `${Math.round(days / 365.25)} years`;
   const left = `in ${days === 0 ? 'less than a day' : long}`;
   return `${dayOf(ms)} (${ms <= nowMs ? 'expired' : left})`;
 }

@@ -2,15 +2,14 @@
 // Invariant: what is revoked is exactly what was shown before and agreed to.
 // Never here: what finds them (server/records).
 
-import { DAY_MS } from '../../core/lib/time.ts';
-import { firstOf, printableData } from '../../io/printable.ts';
+import { counted, DAY_MS } from '../../core/lib/time.ts';
+import { dayOf, firstOf, printableData, wrap } from '../../io/printable.ts';
 import type { CertificateDetails, CertificateItem } from '../records/certificates.ts';
 import { CERTIFICATE_STATES } from '../records/states.ts';
 import { AdminFailure, type AskedServer, askAdmin, requireAllowed } from './admin-client.ts';
 import { digitsOf, reasonOf } from './ca-commands.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import {
-  dayOf,
   type Found,
   facts,
   fetchFound,
@@ -24,7 +23,7 @@ import {
   stateFault,
   table,
 } from './found.ts';
-import { wrap } from './layout.ts';
+import { WIDTH } from './layout.ts';
 import { read, show, withConfig } from './server-command.ts';
 
 const TITLES = ['SERIAL', 'EXPIRES', 'STATE', 'NAMES'];
@@ -106,7 +105,7 @@ async function revokeFound(
     return true;
   }
   preview(context, items);
-  const question = `Permanently revoke ${countOf(items.length)}? Type yes to confirm: `;
+  const question = `Permanently revoke ${counted(items.length, 'certificate')}? Type yes to confirm: `;
   if (!(await isAgreed(values, context, question, 'nothing was revoked'))) return false;
   const revoked: string[] = [];
   const failed: { readonly serial: string; readonly reason: string }[] = [];
@@ -128,7 +127,7 @@ async function revokeFound(
   for (const line of firstOf(failures, PREVIEW)) context.tell(`${line}\n`);
   const end =
     failed.length === 0 ? '' : `, ${failed.length} failed; run the command again to retry`;
-  context.tell(`${countOf(revoked.length)} revoked${end}\n`);
+  context.tell(`${counted(revoked.length, 'certificate')} revoked${end}\n`);
   if (values.has('json')) show(values, context, { revoked, failed }, () => '');
   return failed.length === 0;
 }
@@ -152,7 +151,7 @@ export async function isAgreed(
     context.tell(`${otherwise}: no terminal to confirm on; pass --yes\n`);
     return false;
   }
-  const answer = await context.ask(wrap(question).join('\n'));
+  const answer = await context.ask(wrap(question, WIDTH).join('\n'));
   const word = answer?.trim().toLowerCase() ?? '';
   if (word === 'yes') return true;
   // Who means it is not left to wonder why nothing came of it.
@@ -160,10 +159,6 @@ export async function isAgreed(
     word === 'y' ? `${otherwise}: type the full word "yes" to confirm\n` : `${otherwise}\n`,
   );
   return false;
-}
-
-export function countOf(count: number): string {
-  return `${count} certificate${count === 1 ? '' : 's'}`;
 }
 
 /** What the options ask for, or what is wrong with them. */

@@ -12,7 +12,7 @@ import { initialize } from './init.ts';
 import { LOG_COMMANDS } from './log-commands.ts';
 import { handOverReply } from './mail-reply.ts';
 import { OPERATOR_COMMANDS } from './operator-table.ts';
-import { CONFIG, HERE_OPTIONS, SERVER_CONFIG, SERVER_OPTIONS } from './options.ts';
+import { CONFIG, HERE_OPTIONS, JSON_OPTION, SERVER_CONFIG, SERVER_OPTIONS } from './options.ts';
 import { showReadiness } from './ready.ts';
 import { reloadServer } from './reload.ts';
 import { SHELLS } from './shells.ts';
@@ -80,7 +80,7 @@ export const COMMANDS: readonly Command[] = [
       'missing, the server keeps its current config and the command exits with 1. Sending SIGHUP',
       'also reloads the config, and logs the result.',
     ],
-    options: [...SERVER_OPTIONS, { name: 'json', doc: 'Print the result as JSON.' }],
+    options: [...SERVER_OPTIONS, JSON_OPTION],
     run: reloadServer,
   },
   STATUS_COMMAND,
@@ -110,7 +110,7 @@ export const COMMANDS: readonly Command[] = [
         doc: 'Include the CA keys and certificates, encrypted with the passphrase in FILE.',
       },
       { name: 'force', doc: 'Overwrite the file if it exists.' },
-      { name: 'json', doc: 'Print the result as JSON.' },
+      JSON_OPTION,
     ],
     run: later(async () => (await import('./backup.ts')).saveBackup),
   },
@@ -130,7 +130,7 @@ export const COMMANDS: readonly Command[] = [
         doc: 'Also restore missing CA keys and certificates, using the passphrase in FILE.',
       },
       { name: 'force', doc: 'Rename an existing SQLite database and restore in its place.' },
-      { name: 'json', doc: 'Print the result as JSON.' },
+      JSON_OPTION,
     ],
     run: later(async () => (await import('./backup.ts')).restoreBackup),
   },
@@ -156,7 +156,7 @@ export const COMMANDS: readonly Command[] = [
           'RFC 5280 revocation reason, by name or code, such as keyCompromise or 4. Default: ' +
           'unspecified.',
       },
-      { name: 'json', doc: 'Print the result as JSON.' },
+      JSON_OPTION,
     ],
     run: revokeCertificate,
   },
@@ -168,7 +168,7 @@ export const COMMANDS: readonly Command[] = [
       'stay valid. You can run this on any node of a cluster.',
     ],
     argument: { name: 'ID', doc: 'Account ID (the last part of the account URL).' },
-    options: [...SERVER_OPTIONS, { name: 'json', doc: 'Print the result as JSON.' }],
+    options: [...SERVER_OPTIONS, JSON_OPTION],
     run: deactivateAccount,
   },
   {
@@ -180,7 +180,7 @@ export const COMMANDS: readonly Command[] = [
       'there too.',
     ],
     argument: { name: 'KID', doc: 'Key ID, as shown by `akamu eab list`.' },
-    options: [...SERVER_OPTIONS, { name: 'json', doc: 'Print the result as JSON.' }],
+    options: [...SERVER_OPTIONS, JSON_OPTION],
     run: revokeKey,
   },
   {
@@ -192,7 +192,7 @@ export const COMMANDS: readonly Command[] = [
       'it was accepted, and with 75 if the mail server should retry later.',
     ],
     argument: { name: 'FILE', doc: 'The email including its headers, or - for standard input.' },
-    options: [...SERVER_OPTIONS, { name: 'json', doc: 'Print the result as JSON.' }],
+    options: [...SERVER_OPTIONS, JSON_OPTION],
     run: handOverReply,
   },
   CA_SHOW_COMMAND,
@@ -212,7 +212,7 @@ export const COMMANDS: readonly Command[] = [
         name: 'new-key',
         doc: 'Also generate a new intermediate key. The CRL for the old key is still published.',
       },
-      { name: 'json', doc: 'Print the result as JSON.' },
+      JSON_OPTION,
     ],
     run: later(async () => (await import('./ca-renewal.ts')).renewCa),
   },

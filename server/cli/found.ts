@@ -126,10 +126,6 @@ export function misused(context: Context, message: string): ExitCode {
   return EXIT.usage;
 }
 
-export function dayOf(ms: number): string {
-  return new Date(ms).toISOString().slice(0, 10);
-}
-
 export function momentOf(ms: number): string {
   return new Date(ms).toISOString().replace('T', ' ').slice(0, 16);
 }

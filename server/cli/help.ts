@@ -1,9 +1,10 @@
 // The help of every level, made from the table of commands.
 // Invariant: what the parser takes is what the help shows.
 
+import { wrap } from '../../io/printable.ts';
 import type { Command, Option } from './command.ts';
 import { commandOf, following, GLOBAL_OPTIONS } from './command-line.ts';
-import { definitions, type Paint, wrap } from './layout.ts';
+import { definitions, type Paint, WIDTH } from './layout.ts';
 
 /** Help for one command, or for all that begin with `words`. */
 export function helpText(
@@ -32,9 +33,9 @@ function manual(
   paint: Paint,
 ): readonly Section[] {
   return [
-    wrap(summary),
+    wrap(summary, WIDTH),
     // The lines of the table are as long as its file allows.
-    details.length === 0 ? [] : wrap(details.join(' ')),
+    details.length === 0 ? [] : wrap(details.join(' '), WIDTH),
     argument ? definitions([[argument.name, argument.doc]]) : [],
     readsItself
       ? []

@@ -5,10 +5,11 @@ import { dirname, resolve } from 'node:path';
 import { subjectOf } from '../../io/config/ca-names.ts';
 import { exampleConfig, readConfig } from '../../io/config/index.ts';
 import { type Answers, starterConfig } from '../../io/config/starter.ts';
+import { wrap } from '../../io/printable.ts';
 import { machineName, thisMachine } from '../host/machine.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from './command.ts';
 import { ConfigFile } from './config-file.ts';
-import { wrap } from './layout.ts';
+import { WIDTH } from './layout.ts';
 import {
   hostQuestion,
   houseOf,
@@ -77,7 +78,7 @@ async function answerTo<T>(
     if (answer === undefined) return undefined;
     const result = read(answer.trim() || proposal);
     if ('value' in result) return result.value;
-    const lines = [result.message, `fix: ${result.fix}`].flatMap((text) => wrap(text));
+    const lines = [result.message, `fix: ${result.fix}`].flatMap((text) => wrap(text, WIDTH));
     context.tell(`${lines.join('\n')}\n`);
     // What was proposed without anybody to correct it would be refused for ever.
     if (ask === undefined) return undefined;

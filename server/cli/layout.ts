@@ -2,6 +2,8 @@
 // and a little colour where somebody looks at a terminal.
 // Invariant: a line is longer only when one word is.
 
+import { wrap } from '../../io/printable.ts';
+
 /** What every terminal shows, and every mail and ticket into which it is pasted. */
 export const WIDTH = 80;
 
@@ -25,19 +27,6 @@ export function definitions(
       return `${(index === 0 ? `${' '.repeat(indent)}${name}` : '').padEnd(left)}${line}`;
     });
   });
-}
-
-export function wrap(text: string, width: number = WIDTH): readonly string[] {
-  const lines: string[] = [];
-  let line = '';
-  for (const word of text.split(' ')) {
-    if (line !== '' && line.length + 1 + word.length > width) {
-      lines.push(line);
-      line = '';
-    }
-    line += line === '' ? word : ` ${word}`;
-  }
-  return [...lines, line];
 }
 
 /** A long line as people read it: what does not fit goes on below, a little to the right. */

@@ -1,7 +1,7 @@
 // The commands about the issuance log: rows of the table in commands.ts.
 
 import { type Command, later } from './command.ts';
-import { HERE_OPTIONS, SERVER_CONFIG } from './options.ts';
+import { HERE_OPTIONS, JSON_OPTION, SERVER_CONFIG } from './options.ts';
 
 export const LOG_COMMANDS: readonly Command[] = [
   {
@@ -26,7 +26,7 @@ export const LOG_COMMANDS: readonly Command[] = [
       SERVER_CONFIG,
       { name: 'certificate', value: 'FILE', doc: 'Look up this certificate in the log.' },
       { name: 'whole', doc: 'Start from the first entry instead of resuming.' },
-      { name: 'json', doc: 'Print the result as JSON.' },
+      JSON_OPTION,
     ],
     run: later(async () => (await import('./log-verify.ts')).verifyLog),
   },
@@ -57,7 +57,7 @@ export const LOG_COMMANDS: readonly Command[] = [
       'Use this to add an issuance log to an existing cluster: run it on one node, then copy the',
       'key file to the others. In single-node mode, the server creates the key automatically.',
     ],
-    options: [...HERE_OPTIONS, { name: 'json', doc: 'Print the result as JSON.' }],
+    options: [...HERE_OPTIONS, JSON_OPTION],
     run: later(async () => (await import('./log-create.ts')).createLog),
   },
 ];

@@ -10,7 +10,7 @@ import { equalBytes, fromBase64 } from '../../core/lib/bytes.ts';
 import type { Config } from '../../io/config/index.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import { OperatorError } from '../../io/operator-error.ts';
-import { shellWord } from '../../io/printable.ts';
+import { shellWord, wrap } from '../../io/printable.ts';
 import type { KnownCertificate } from '../admin/schemas/log.ts';
 import { readCertFile } from '../ca/checks.ts';
 import { auditLog, type Look, type Passage, signedCheckpoint } from '../issuance-log/audit.ts';
@@ -24,7 +24,7 @@ import { findExtension, readBasicConstraints } from '../x509/extension-reader.ts
 import { attempt } from '../x509/refusal.ts';
 import { askAdmin } from './admin-client.ts';
 import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
-import { WIDTH, wrap } from './layout.ts';
+import { WIDTH } from './layout.ts';
 import { anchorFile, readAnchor } from './log-anchor.ts';
 import { read, show, withConfig } from './server-command.ts';
 

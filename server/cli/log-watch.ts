@@ -8,9 +8,10 @@ import { domainToASCII } from 'node:url';
 import { readEntry } from '../../core/issuance-log/entry.ts';
 import { FORMAT } from '../../core/issuance-log/format.ts';
 import { equalBytes, fromBase64 } from '../../core/lib/bytes.ts';
+import { errorCode } from '../../core/lib/errors.ts';
 import type { Config } from '../../io/config/index.ts';
 import { OperatorError } from '../../io/operator-error.ts';
-import { plainJson, printable } from '../../io/printable.ts';
+import { dayOf, plainJson, printable } from '../../io/printable.ts';
 import type { KnownEntry } from '../admin/schemas/log.ts';
 import { entriesFor } from '../issuance-log/certificate-proof.ts';
 import { parseCertificate } from '../x509/certificate.ts';
@@ -18,7 +19,7 @@ import { findExtension, readAltNames } from '../x509/extension-reader.ts';
 import { readLogEntry } from '../x509/log-entry.ts';
 import { askAdmin } from './admin-client.ts';
 import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
-import { dayOf, misused } from './found.ts';
+import { misused } from './found.ts';
 import { read, withConfig } from './server-command.ts';
 
 type LoggedCertificate = ReturnType<typeof readLogEntry>;
@@ -141,7 +142,7 @@ function readPlaces(file: string): Map<string, number> {
     const places = new Map(Object.entries(JSON.parse(readFileSync(file, 'utf8')) ?? {}));
     if ([...places.values()].every(Number.isSafeInteger)) return places as Map<string, number>;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return new Map();
+    if (errorCode(error) === 'ENOENT') return new Map();
     if (!(error instanceof SyntaxError)) throw error;
   }
   throw new OperatorError(`${file} is corrupt; delete it and run again with --whole`);

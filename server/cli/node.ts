@@ -2,6 +2,7 @@
 // Invariant: only `identity` works on a server that is down, and it changes nothing then.
 
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
+import { errorMessage } from '../../core/lib/errors.ts';
 import { type Config, loadConfig, renderErrors } from '../../io/config/index.ts';
 import { readTextFile } from '../../io/files/operator-file.ts';
 import { readDescriptor } from '../../io/identity/descriptor.ts';
@@ -77,7 +78,7 @@ async function storedDescriptor({ database, gossip }: Config): Promise<unknown> 
     text = (await store.meta()).get(DESCRIPTOR_FACT);
     await store.close();
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     throw new AdminFailure(`the server is not running, and its database cannot be read: ${reason}`);
   }
   if (text !== undefined) return JSON.parse(text);

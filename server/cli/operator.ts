@@ -5,6 +5,7 @@
 import { X509Certificate } from 'node:crypto';
 import { isRole, ROLES } from '../../core/contract/role.ts';
 import { readCertificates } from '../../io/files/credentials.ts';
+import { dayOf } from '../../io/printable.ts';
 import type { Method } from '../admin/route.ts';
 import { askAdmin } from './admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
@@ -117,7 +118,7 @@ function listOf(operators: readonly Operator[]): string {
   }
   const rows = operators.map((operator) => {
     const { name, status, createdMs, createdBy } = operator;
-    const created = createdMs === null ? '-' : new Date(createdMs).toISOString().slice(0, 10);
+    const created = createdMs === null ? '-' : dayOf(createdMs);
     return [name, roleOf(operator), status, created, createdBy ?? '-'];
   });
   return `${table([['NAME', 'ROLE', 'STATUS', 'CREATED', 'CREATED BY'], ...rows]).join('\n')}\n`;

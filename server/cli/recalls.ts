@@ -2,14 +2,15 @@
 // Invariant: what is recalled is exactly what was shown before and agreed to.
 // Never here: what becomes of a recall (server/jobs/recalls.ts).
 
-import { DAY_MS } from '../../core/lib/time.ts';
+import { counted, DAY_MS } from '../../core/lib/time.ts';
+import { dayOf } from '../../io/printable.ts';
 import type { CertificateItem } from '../records/certificates.ts';
 import type { RecallItem } from '../records/recalls.ts';
 import { AdminFailure, type AskedServer, askAdmin, requireAllowed } from './admin-client.ts';
 import { reasonOf } from './ca-commands.ts';
-import { countOf, isAgreed, preview, queryOf } from './certificates.ts';
+import { isAgreed, preview, queryOf } from './certificates.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
-import { dayOf, fetchFound, misused, momentOf, showFound } from './found.ts';
+import { fetchFound, misused, momentOf, showFound } from './found.ts';
 import { show, withConfig } from './server-command.ts';
 
 /** At once, as the server takes them. */
@@ -59,12 +60,12 @@ export async function startRecall(values: OptionValues, context: Context): Promi
     if (items.length === 0) throw new AdminFailure('no valid certificates match');
     preview(context, items);
     const fate = fateOf(days, values.has('revoke-replaced'));
-    const question = `Ask clients to renew ${countOf(items.length)} now, and ${fate}? Type yes to confirm: `;
+    const question = `Ask clients to renew ${counted(items.length, 'certificate')} now, and ${fate}? Type yes to confirm: `;
     if (!(await isAgreed(values, context, question, 'nothing was recalled'))) return;
     const serials = items.map(({ serial }) => serial);
     const recalled = await recall(server, context, name, serials, terms);
     context.tell(
-      `${countOf(recalled)} recalled as ${name}; track progress with: akamu recall list\n`,
+      `${counted(recalled, 'certificate')} recalled as ${name}; track progress with: akamu recall list\n`,
     );
     if (values.has('json')) show(values, context, { recall: name, recalled }, () => '');
     isDone = true;
@@ -90,7 +91,7 @@ export async function endRecall(values: OptionValues, context: Context): Promise
     };
     show(values, context, answer, ({ changed, isEnding }) => {
       const more = '; the rest follow in the background, see: akamu recall list\n';
-      return `${countOf(changed)} no longer recalled${isEnding ? more : '\n'}`;
+      return `${counted(changed, 'certificate')} no longer recalled${isEnding ? more : '\n'}`;
     });
   });
 }
@@ -117,7 +118,7 @@ async function recall(
     } catch (error) {
       if (current > 0) {
         context.tell(
-          `${countOf(current)} recalled as ${name}; to recall the rest, run again with --as ${name}\n`,
+          `${counted(current, 'certificate')} recalled as ${name}; to recall the rest, run again with --as ${name}\n`,
         );
       }
       throw error;

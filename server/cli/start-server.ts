@@ -1,6 +1,7 @@
 // `akamu serve`: reads the configuration, opens the log, hands over to the server.
 // Invariant: nothing starts with a configuration that has a mistake.
 
+import { errorMessage } from '../../core/lib/errors.ts';
 import {
   type LoadedConfig,
   type LoadResult,
@@ -37,7 +38,7 @@ export async function startServer(values: OptionValues, context: Context): Promi
       return again;
     });
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     const stack = error instanceof Error ? error.stack : undefined;
     const isUnforeseen = !isForeseen(error);
     log.error('node', 'exiting after a fatal error', {

@@ -1,10 +1,11 @@
 // `akamu stats` and `akamu config show`: how the CA of the running server stands, and by what it goes.
 // Invariant: no secret is printed. Never here: counting (server/records/statistics.ts).
 
+import { counted } from '../../core/lib/time.ts';
+import { dayOf } from '../../io/printable.ts';
 import type { Statistics } from '../records/statistics.ts';
 import { askAdmin } from './admin-client.ts';
 import type { Context, ExitCode, OptionValues } from './command.ts';
-import { dayOf } from './found.ts';
 import { columns } from './layout.ts';
 import { read, show, withConfig } from './server-command.ts';
 
@@ -48,10 +49,6 @@ export function statisticsPage(statistics: Statistics): string {
     ...columns([['PERIOD', 'ISSUED', 'FAILED'], ...flow]),
     ...(why.length === 0 ? [] : ['', ...columns([['FAILED', 'REASON (LAST 30 DAYS)'], ...why])]),
   ].join('\n')}\n`;
-}
-
-function counted(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? '' : 's'}`;
 }
 
 /** TOML has none. */

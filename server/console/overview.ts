@@ -2,6 +2,7 @@
 // Invariant: a figure that is a link leads to what it counts.
 // Never here: counting (server/records/statistics.ts).
 
+import { dayOf } from '../../io/printable.ts';
 import type { CaList } from '../admin/authorities.ts';
 import type { Statistics, Week } from '../records/statistics.ts';
 import { type Html, html } from '../welcome/html.ts';
@@ -103,10 +104,6 @@ function listPath(week: Week | undefined, notRenewed = false): string {
     ...(notRenewed && { notRenewed: 'true' }),
   });
   return `${UI}/certificates?${query.toString()}`;
-}
-
-function dayOf(ms: number): string {
-  return new Date(ms).toISOString().slice(0, 10);
 }
 
 function labelOf(ms: number): string {

@@ -4,6 +4,7 @@
 
 import { statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { dayOf } from '../../io/printable.ts';
 
 /** When this was written; packages of npm lose the dates of their files. */
 const WRITTEN_MS = Date.UTC(2026, 11, 18);
@@ -14,6 +15,6 @@ const SLACK_MS = 86_400_000;
 export function implausible(nowMs: number): string | undefined {
   const builtMs = Math.max(WRITTEN_MS, statSync(fileURLToPath(import.meta.url)).mtimeMs);
   if (nowMs >= builtMs - SLACK_MS) return undefined;
-  const [now, built] = [nowMs, builtMs].map((ms) => new Date(ms).toISOString().slice(0, 10));
+  const [now, built] = [nowMs, builtMs].map(dayOf);
   return `the system clock says ${now}, but Akamu was built on ${built}`;
 }

@@ -2,6 +2,7 @@
 // mounted read-only. It stops the log alone, and may be mended while the server runs.
 // Invariant: what is wrong with the contents of a file is another error.
 
+import { errorMessage } from '../../core/lib/errors.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 
 export class FolderFault extends OperatorError {
@@ -19,7 +20,7 @@ export function inFolder<T>(what: string, act: () => T): T {
 
 export function folderFault(what: string, error: unknown): FolderFault {
   if (error instanceof FolderFault) return error;
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = errorMessage(error);
   return new FolderFault(`${what}: ${reason}`, { cause: error });
 }
 

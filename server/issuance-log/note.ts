@@ -3,7 +3,7 @@
 // whether a signature holds.
 
 import { concatBytes, fromBase64, toBase64 } from '../../core/lib/bytes.ts';
-import type { Reading } from '../../core/lib/json.ts';
+import { bad, type Reading } from '../../core/lib/json.ts';
 
 export interface Note {
   /** With the newline at its end. */
@@ -39,30 +39,26 @@ export function signatureLine({ name, keyId, signature }: NoteSignature): string
 /** Reasons complete "…: ". */
 export function readNote(note: string): Reading<Note> {
   const end = note.lastIndexOf('\n\n');
-  if (end < 0) return refused('it has no signature after a blank line');
-  if (CONTROL.test(note)) return refused('it has control characters');
+  if (end < 0) return bad('it has no signature after a blank line');
+  if (CONTROL.test(note)) return bad('it has control characters');
   const signatures = readSignatureLines(note.slice(end + 2));
   if (!signatures.ok) return signatures;
   return { ok: true, value: { text: note.slice(0, end + 1), signatures: signatures.value } };
 }
 
 export function readSignatureLines(lines: string): Reading<readonly NoteSignature[]> {
-  if (!lines.endsWith('\n')) return refused('its last line is truncated');
+  if (!lines.endsWith('\n')) return bad('its last line is truncated');
   const all = lines.slice(0, -1).split('\n');
-  if (all.length > MAX_SIGNATURES) return refused(`it has more than ${MAX_SIGNATURES} signatures`);
+  if (all.length > MAX_SIGNATURES) return bad(`it has more than ${MAX_SIGNATURES} signatures`);
   const signatures: NoteSignature[] = [];
   for (const line of all) {
     const [, name, base64 = ''] = LINE.exec(line) ?? [];
     const bytes = fromBase64(base64);
     if (name === undefined || bytes === undefined || bytes.length <= KEY_ID_BYTES) {
-      return refused('a line after the blank line is not a signature');
+      return bad('a line after the blank line is not a signature');
     }
     const keyId = bytes.subarray(0, KEY_ID_BYTES);
     signatures.push({ name, keyId, signature: bytes.subarray(KEY_ID_BYTES) });
   }
   return { ok: true, value: signatures };
-}
-
-function refused(reason: string): { readonly ok: false; readonly reason: string } {
-  return { ok: false, reason };
 }

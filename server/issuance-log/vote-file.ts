@@ -15,6 +15,7 @@ import {
 import { open, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Policy } from '../../core/contract/policy.ts';
+import { errorCode } from '../../core/lib/errors.ts';
 import type { LogKey } from '../../io/driver/driver.ts';
 import { replaceFile } from '../ca/durable-files.ts';
 
@@ -67,7 +68,7 @@ export class VoteFile {
     try {
       return readFileSync(this.#file, 'utf8').slice(0, MAX_LENGTH);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+      if (errorCode(error) === 'ENOENT') return undefined;
       throw error;
     }
   }

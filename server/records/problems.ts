@@ -1,7 +1,7 @@
 // Why orders and validations fail, in words for operators who have not read RFC 8555.
 // Invariant: every type of problem has its words.
 
-import type { Json } from '../../core/lib/json.ts';
+import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import type { ProblemType } from '../../core/web/problem.ts';
 
 const WORDS: { readonly [type in ProblemType]: string } = {
@@ -54,7 +54,7 @@ export function wordsOf(type: string): string {
 
 /** What stands in the `error` of an order or an authorization. */
 export function failureIn(error: Json | undefined): Failure | null {
-  if (typeof error !== 'object' || error === null || Array.isArray(error)) return null;
+  if (!isJsonObject(error)) return null;
   const { type, detail } = error as { readonly [member: string]: Json };
   const name = String(type).replace(URN, '');
   return { type: name, words: wordsOf(name), detail: typeof detail === 'string' ? detail : '' };

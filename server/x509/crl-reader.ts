@@ -8,6 +8,7 @@ import {
   DerReader,
   type DerValue,
   readDer,
+  readSequence,
   smallIntegerOf,
   timeOf,
   unsignedOf,
@@ -35,7 +36,7 @@ export interface RevocationList {
 /** Parses a DER list. Throws Refusal or DerError; the signature is not verified. */
 export function parseCrl(der: Uint8Array): RevocationList {
   const what = 'the CRL';
-  const outer = new DerReader(readDer(der, TAG.sequence, what).content, what);
+  const outer = readSequence(der, what);
   const tbs = outer.next(TAG.sequence, 'its signed part');
   const algorithm = outer.next(TAG.sequence, 'its algorithm').bytes;
   const signature = wholeBitsOf(outer.next(TAG.bitString, 'its signature'), 'its signature');
@@ -73,7 +74,7 @@ function numberIn(extensions: DerValue): bigint {
 
 function readEntry(entry: DerValue): RevokedEntry {
   const what = 'an entry';
-  const fields = new DerReader(readDer(entry.bytes, TAG.sequence, what).content, what);
+  const fields = readSequence(entry.bytes, what);
   const serial = toHex(unsignedOf(fields.next(TAG.integer, 'its serial number'), what));
   const atMs = timeOf(fields.any('its time'), 'its time');
   const extensions = fields.optional(TAG.sequence, 'its extensions');

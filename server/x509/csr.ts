@@ -21,7 +21,7 @@ import {
   DerReader,
   type DerValue,
   objectIdentifierOf,
-  readDer,
+  readSequence,
   wholeBitsOf,
 } from '../../io/crypto/der-reader.ts';
 import { findExtension, readAltNames, readExtensions, readKeyUsage } from './extension-reader.ts';
@@ -74,7 +74,7 @@ function remember(key: string, csr: Csr): void {
 }
 
 function parseCsr(der: Uint8Array, devices: readonly DeviceName[]): Csr {
-  const outer = new DerReader(readDer(der, TAG.sequence, 'it').content, 'it');
+  const outer = readSequence(der, 'it');
   const info = outer.next(TAG.sequence, 'the signed part');
   const algorithm = outer.next(TAG.sequence, 'the signature algorithm').bytes;
   const signature = wholeBitsOf(outer.next(TAG.bitString, 'the signature'), 'the signature');
@@ -155,7 +155,7 @@ function readRequested(attributes: readonly DerValue[]): {
 
 function extensionRequestOf(attribute: DerValue): Uint8Array[] {
   const what = 'an attribute of the CSR';
-  const fields = new DerReader(readDer(attribute.bytes, TAG.sequence, what).content, what);
+  const fields = readSequence(attribute.bytes, what);
   const type = objectIdentifierOf(fields.next(TAG.objectIdentifier, 'its type'), what);
   const values = fields.next(TAG.set, 'its values');
   fields.end();

@@ -12,11 +12,11 @@ import { contextTag, TAG } from '../../io/crypto/der.ts';
 import {
   booleanOf,
   childrenOf,
-  DerReader,
   type DerValue,
   namedBitsOf,
   objectIdentifierOf,
   readDer,
+  readSequence,
   smallIntegerOf,
 } from '../../io/crypto/der-reader.ts';
 import { OTHER_NAME, readDeviceName } from '../../io/crypto/device-name.ts';
@@ -68,10 +68,7 @@ export function readAltNames(value: Uint8Array, what: string): Identifier[] {
 }
 
 export function readBasicConstraints(value: Uint8Array): { ca: boolean; pathLength?: number } {
-  const fields = new DerReader(
-    readDer(value, TAG.sequence, 'basicConstraints').content,
-    'basicConstraints',
-  );
+  const fields = readSequence(value, 'basicConstraints');
   const ca = fields.optional(TAG.boolean, 'cA');
   const pathLength = fields.optional(TAG.integer, 'pathLenConstraint');
   fields.end();
@@ -94,13 +91,13 @@ export function readSubjectKeyIdentifier(value: Uint8Array): Uint8Array {
 /** The keyIdentifier of an AuthorityKeyIdentifier, if it has one. */
 export function readAuthorityKeyIdentifier(value: Uint8Array): Uint8Array | undefined {
   const what = 'authorityKeyIdentifier';
-  const fields = new DerReader(readDer(value, TAG.sequence, what).content, what);
+  const fields = readSequence(value, what);
   return fields.optional(contextTag(0, 'primitive'), 'keyIdentifier')?.content;
 }
 
 function readExtension(member: DerValue, what: string): Extension {
   const whole = `an extension of ${what}`;
-  const fields = new DerReader(readDer(member.bytes, TAG.sequence, whole).content, whole);
+  const fields = readSequence(member.bytes, whole);
   const oid = objectIdentifierOf(fields.next(TAG.objectIdentifier, 'its identifier'), whole);
   const critical = fields.optional(TAG.boolean, 'its criticality');
   const value = fields.next(TAG.octetString, 'its value').content;

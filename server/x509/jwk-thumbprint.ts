@@ -5,7 +5,7 @@ import { hash } from 'node:crypto';
 import type { Jwk } from '../../core/contract/primitives.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
 import { TAG } from '../../io/crypto/der.ts';
-import { DerReader, readDer, unsignedOf } from '../../io/crypto/der-reader.ts';
+import { readSequence, unsignedOf } from '../../io/crypto/der-reader.ts';
 import type { PublicKey } from './public-key.ts';
 
 /** SHA-256, unpadded base64url. */
@@ -16,7 +16,7 @@ export function thumbprintOf(key: PublicKey): string {
 /** In the order of their names (RFC 7638 §3.2). */
 function requiredMembers({ kind, bits }: PublicKey): Jwk {
   if (kind === 'rsa') {
-    const fields = new DerReader(readDer(bits, TAG.sequence, 'the RSA key').content, 'the RSA key');
+    const fields = readSequence(bits, 'the RSA key');
     const n = toBase64Url(unsignedOf(fields.next(TAG.integer, 'the modulus'), 'the modulus'));
     const e = toBase64Url(unsignedOf(fields.next(TAG.integer, 'the exponent'), 'the exponent'));
     return { e, kty: 'RSA', n };

@@ -7,7 +7,13 @@ import { FORMAT } from '../../core/issuance-log/format.ts';
 import { encodeTrustAnchorId, readTrustAnchorId } from '../../core/issuance-log/trust-anchor.ts';
 import type { Reading } from '../../core/lib/json.ts';
 import { bitString, characterString, integer, sequence, setOf, TAG } from '../../io/crypto/der.ts';
-import { childrenOf, DerReader, readDer, textOf, unsignedOf } from '../../io/crypto/der-reader.ts';
+import {
+  childrenOf,
+  readDer,
+  readSequence,
+  textOf,
+  unsignedOf,
+} from '../../io/crypto/der-reader.ts';
 import { encodeTbs, parseCertificate } from './certificate.ts';
 import { findExtension } from './extension-reader.ts';
 import { basicConstraintsCa, extension, keyUsage, subjectKeyIdentifier } from './extensions.ts';
@@ -108,7 +114,7 @@ function authorityValue({ kind }: PublicKey): Uint8Array {
 
 function readAuthorityValue(value: Uint8Array): LogAuthority['serials'] {
   const what = 'the Merkle Tree CA extension';
-  const fields = new DerReader(readDer(value, TAG.sequence, what).content, what);
+  const fields = readSequence(value, what);
   const hash = fields.next(TAG.sequence, 'the hash');
   const algorithm = fields.next(TAG.sequence, 'the signature algorithm').bytes;
   const serials = ['the first serial number', 'the last serial number'].map((name) => {

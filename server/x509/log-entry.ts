@@ -5,7 +5,7 @@
 
 import { concatBytes } from '../../core/lib/bytes.ts';
 import { bitString, contextTag, integer, octetString, sequence, TAG } from '../../io/crypto/der.ts';
-import { DerReader, readDer } from '../../io/crypto/der-reader.ts';
+import { DerReader, readSequence } from '../../io/crypto/der-reader.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import {
   type Certificate,
@@ -25,7 +25,7 @@ export function planLogEntry(plan: Omit<CertificatePlan, 'serial'>): Uint8Array 
 /** The same of the part of a certificate that would be signed. Throws DerError. */
 export function logEntryOf(tbs: Uint8Array): Uint8Array {
   const what = 'the certificate';
-  const fields = new DerReader(readDer(tbs, TAG.sequence, what).content, what);
+  const fields = readSequence(tbs, what);
   const version = fields.optional(contextTag(0, 'constructed'), 'the version');
   fields.next(TAG.integer, 'the serial number');
   fields.next(TAG.sequence, 'the signed algorithm');

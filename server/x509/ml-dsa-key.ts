@@ -12,7 +12,7 @@ import {
   sequence,
   TAG,
 } from '../../io/crypto/der.ts';
-import { DerReader, readDer } from '../../io/crypto/der-reader.ts';
+import { DerReader, readSequence } from '../../io/crypto/der-reader.ts';
 import { ML_DSA, type MlDsaKind } from '../../io/crypto/ml-dsa.ts';
 import { keyAlgorithm, kindOfAlgorithm } from './public-key.ts';
 import { refuse } from './refusal.ts';
@@ -36,7 +36,7 @@ export function mlDsaKeyOfSeed(kind: MlDsaKind, seed: Uint8Array): MlDsaKey {
 /** Reads PKCS#8 DER; undefined when it holds a key that is not ML-DSA. Throws Refusal, DerError. */
 export function readMlDsaKey(pkcs8: Uint8Array): MlDsaKey | undefined {
   const what = 'the private key';
-  const fields = new DerReader(readDer(pkcs8, TAG.sequence, what).content, what);
+  const fields = readSequence(pkcs8, what);
   fields.next(TAG.integer, 'the version');
   const kind = kindOfAlgorithm(fields.next(TAG.sequence, 'the algorithm').bytes);
   if (kind === undefined || !isMlDsa(kind)) return undefined;

@@ -7,9 +7,9 @@ import { equalBytes, toHex } from '../../core/lib/bytes.ts';
 import { characterString, sequence, setOf, TAG } from '../../io/crypto/der.ts';
 import {
   childrenOf,
-  DerReader,
   objectIdentifierOf,
   readDer,
+  readSequence,
   textOf,
 } from '../../io/crypto/der-reader.ts';
 import { encodedOid, OID } from './oids.ts';
@@ -52,7 +52,7 @@ function comparable(name: Uint8Array): string {
   const what = 'the name';
   const attributes = childrenOf(readDer(name, TAG.sequence, what), what).map((relative) => {
     const each = childrenOf(relative, what).map(({ bytes }) => {
-      const fields = new DerReader(readDer(bytes, TAG.sequence, what).content, what);
+      const fields = readSequence(bytes, what);
       const type = objectIdentifierOf(fields.next(TAG.objectIdentifier, 'a type'), what);
       const value = fields.any('a value');
       const text = textOf(value)?.normalize('NFKC').toLowerCase().trim().replace(/\s+/g, ' ');
@@ -74,7 +74,7 @@ export function commonNamesOf(name: Uint8Array, what: string): string[] {
 }
 
 function commonNameOf(attribute: Uint8Array, what: string): string[] {
-  const fields = new DerReader(readDer(attribute, TAG.sequence, what).content, what);
+  const fields = readSequence(attribute, what);
   const type = objectIdentifierOf(fields.next(TAG.objectIdentifier, 'an attribute type'), what);
   const value = fields.any('an attribute value');
   fields.end();

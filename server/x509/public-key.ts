@@ -7,7 +7,7 @@ import { createPublicKey, hash, type KeyObject } from 'node:crypto';
 import { toHex } from '../../core/lib/bytes.ts';
 import type { Reading } from '../../core/lib/json.ts';
 import { nullValue, sequence, TAG } from '../../io/crypto/der.ts';
-import { DerReader, readDer, unsignedOf, wholeBitsOf } from '../../io/crypto/der-reader.ts';
+import { readSequence, unsignedOf, wholeBitsOf } from '../../io/crypto/der-reader.ts';
 import { isSoundEd25519 } from '../../io/crypto/jwk.ts';
 import { publishedIn } from './known-keys.ts';
 import { encodedOid, type OidName } from './oids.ts';
@@ -82,7 +82,7 @@ export function keyAlgorithm(kind: KeyKind): Uint8Array {
 }
 
 function parsePublicKey(spki: Uint8Array): PublicKey {
-  const fields = new DerReader(readDer(spki, TAG.sequence, 'it').content, 'it');
+  const fields = readSequence(spki, 'it');
   const algorithmDer = fields.next(TAG.sequence, 'its algorithm').bytes;
   const bits = wholeBitsOf(fields.next(TAG.bitString, 'its key bits'), 'the key');
   fields.end();
@@ -129,7 +129,7 @@ function checkedEcKey(row: KindRow, bits: Uint8Array): KeyObject {
 }
 
 function checkedRsaKey(spki: Uint8Array, bits: Uint8Array): KeyObject {
-  const fields = new DerReader(readDer(bits, TAG.sequence, 'the RSA key').content, 'the RSA key');
+  const fields = readSequence(bits, 'the RSA key');
   const modulus = unsignedOf(fields.next(TAG.integer, 'the modulus'), 'the modulus');
   const exponent = unsignedOf(fields.next(TAG.integer, 'the exponent'), 'the exponent');
   fields.end();

@@ -9,6 +9,7 @@ import {
   type DerValue,
   objectIdentifierOf,
   readDer,
+  readSequence,
   smallIntegerOf,
 } from '../../io/crypto/der-reader.ts';
 import { type MlDsaKind, verifyMlDsa } from '../../io/crypto/ml-dsa.ts';
@@ -82,7 +83,7 @@ export function brokenSignature(der: Uint8Array, what: string): string | undefin
 /** Reads an AlgorithmIdentifier. Throws a Refusal or DerError. `what` is what it signs. */
 export function readSignatureAlgorithm(der: Uint8Array, what: string): SignatureAlgorithm {
   const name = `the signature algorithm of ${what}`;
-  const fields = new DerReader(readDer(der, TAG.sequence, name).content, name);
+  const fields = readSequence(der, name);
   const oid = objectIdentifierOf(fields.next(TAG.objectIdentifier, name), name);
   if (oid === OID.rsaPss) return readPss(fields, what);
   const algorithm = ALGORITHMS.get(oid);
@@ -133,10 +134,7 @@ function readPss(algorithm: DerReader, what: string): SignatureAlgorithm {
     return refuse(`${what} is signed with RSA-PSS and SHA-1; use SHA-256 for hash and mask`);
   }
   const hash = readHash(hashField.content, what);
-  const mask = new DerReader(
-    readDer(maskField.content, TAG.sequence, 'the mask').content,
-    'the mask',
-  );
+  const mask = readSequence(maskField.content, 'the mask');
   const maskOid = objectIdentifierOf(mask.next(TAG.objectIdentifier, 'the mask'), 'the mask');
   const maskHash = readHash(mask.next(TAG.sequence, 'the mask hash').bytes, what);
   mask.end();
@@ -149,7 +147,7 @@ function readPss(algorithm: DerReader, what: string): SignatureAlgorithm {
 }
 
 function readHash(der: Uint8Array, what: string): SignatureHash {
-  const fields = new DerReader(readDer(der, TAG.sequence, 'the hash').content, 'the hash');
+  const fields = readSequence(der, 'the hash');
   const oid = objectIdentifierOf(fields.next(TAG.objectIdentifier, 'the hash'), 'the hash');
   fields.optional(TAG.null, 'the hash parameters');
   fields.end();

@@ -9,6 +9,7 @@ import {
   DerReader,
   objectIdentifierOf,
   readDer,
+  readSequence,
   textOf,
   unsignedOf,
   wholeBitsOf,
@@ -101,13 +102,13 @@ function nameText(name: Uint8Array): string {
 
 function keyTypeText(spki: Uint8Array): string {
   const what = 'the public key';
-  const fields = new DerReader(readDer(spki, TAG.sequence, what).content, what);
+  const fields = readSequence(spki, what);
   const kind = kindOfAlgorithm(fields.next(TAG.sequence, 'the algorithm').bytes);
   if (kind === undefined) return 'unknown';
   if (kind === 'ed25519') return 'Ed25519';
   if (kind !== 'rsa') return kind.replace('ec:', 'ECDSA ').toUpperCase();
   const key = wholeBitsOf(fields.next(TAG.bitString, 'the key'), what);
-  const numbers = new DerReader(readDer(key, TAG.sequence, what).content, what);
+  const numbers = readSequence(key, what);
   const modulus = unsignedOf(numbers.next(TAG.integer, 'the modulus'), what);
   const leadingZeroBits = Math.clz32(modulus[0] ?? 0) - 24;
   return `RSA ${modulus.length * 8 - leadingZeroBits}`;

@@ -5,6 +5,8 @@
 import type { Observation, ObservationKind } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
+export type Observed<K extends ObservationKind> = Extract<Observation, { kind: K }>;
+
 export interface Violation {
   /** The broken promise as a sentence: "nothing acknowledged is lost". */
   readonly promise: string;
@@ -39,7 +41,23 @@ export interface Checker {
   /** Figures of the run, of which the smallest of a swarm is worth knowing; asked once at the end. */
   figures?(): ReadonlyMap<string, number>;
   /** Asked once, when everything has settled or the bound is over. */
-  atEnd(world: WorldView): readonly Finding[];
+  atEnd?(world: WorldView): readonly Finding[];
 }
 
 export type CheckerFactory = () => Checker;
+
+/** The hooks of a checker that follows each node's steps, with state that a restart replaces. */
+export function perProcess<State>(
+  start: (observation: Observed<'start'>, world: WorldView) => State,
+  step: (state: State, observation: Observed<'step'>, world: WorldView) => Finding | undefined,
+): Pick<Checker, 'watches' | 'observe'> {
+  const states: State[] = [];
+  return {
+    watches: ['start', 'step'],
+    observe: (observation, world) => {
+      if (observation.kind === 'start') states[observation.node] = start(observation, world);
+      if (observation.kind !== 'step') return undefined;
+      return step(states[observation.node]!, observation, world);
+    },
+  };
+}

@@ -6,7 +6,9 @@ import type { Violation } from './checker.ts';
 export const VERDICTS = ['pass', 'crash', 'safety', 'liveness'] as const;
 export type Verdict = (typeof VERDICTS)[number];
 
-/** Exit code of each verdict; 1 is for usage, 5 for nondeterminism. */
+export const USAGE_CODE = 1;
+
+/** Exit code of each verdict; 5 is for nondeterminism. */
 export const EXIT_CODES: { readonly [V in Verdict]: number } = {
   pass: 0,
   crash: 2,

@@ -1,7 +1,7 @@
 // `--exhaustive`: visits every state of the small worlds and says of each how many there were.
 // Invariant: the exit code is 0 only when no promise broke and every world was visited whole.
 
-import { EXIT_CODES } from '../check/verdict.ts';
+import { EXIT_CODES, USAGE_CODE } from '../check/verdict.ts';
 import { EVERY_WORLD } from '../exhaustive/every.ts';
 import { jobsOf } from './arguments.ts';
 import { inOrder } from './jobs.ts';
@@ -9,7 +9,6 @@ import type { Command } from './session.ts';
 
 /** A world that is bigger than this is not small. */
 const MAX_STATES = 3_000_000;
-const USAGE_CODE = 1;
 
 export const runExhaustive: Command = async (session) => {
   const { values } = session.arguments;

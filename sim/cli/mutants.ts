@@ -2,7 +2,7 @@
 // caught it and after how many seeds. Invariant: a defect that survives, or takes more seeds than
 // stated beside it, is a failure.
 
-import { EXIT_CODES } from '../check/verdict.ts';
+import { EXIT_CODES, USAGE_CODE } from '../check/verdict.ts';
 import { MUTANTS } from '../mutants/all.ts';
 import type { Mutant } from '../mutants/mutant.ts';
 import type { Proof } from '../mutants/prove.ts';
@@ -13,7 +13,6 @@ import type { Command, Session } from './session.ts';
 
 /** First seeds of ranges that never meet. */
 const RANGES: readonly number[] = [1, 10_001, 20_001, 30_001, 40_001];
-const USAGE_CODE = 1;
 
 export const runMutants: Command = async (session) => {
   const { only, 'seeds-per': seedsPer } = session.arguments.values;

@@ -8,6 +8,7 @@ import type { Identifier } from '../../core/contract/identifier.ts';
 import type { Primitives } from '../../core/contract/primitives.ts';
 import { toBase64Url, toUtf8 } from '../../core/lib/bytes.ts';
 import { createPrimitives } from '../../io/crypto/primitives.ts';
+import { toPem } from '../../io/files/pem.ts';
 import { issueLeaf, type LeafAuthority } from '../../server/ca/issue.ts';
 import { planRoot } from '../../server/ca/profile.ts';
 import { readCertificate, signCertificate } from '../../server/x509/certificate.ts';
@@ -96,5 +97,5 @@ function caKeyOf(pem: string): CaKey {
 function pemOf(name: string): string {
   const seed = createHash('sha256').update(name).digest();
   const der = Buffer.concat([Buffer.from(PKCS8_HEAD, 'hex'), seed]);
-  return `-----BEGIN PRIVATE KEY-----\n${der.toString('base64')}\n-----END PRIVATE KEY-----\n`;
+  return toPem('PRIVATE KEY', der);
 }

@@ -4,12 +4,14 @@
 // recorded process died in the core and so did the replay, 5 when they differ.
 
 import { readFileSync } from 'node:fs';
+import { errorMessage } from '../../core/lib/errors.ts';
 import { createPrimitives } from '../../io/crypto/primitives.ts';
 import { digestEffects, type RecordingLine, readRecordingLine } from '../../io/driver/recording.ts';
 import { readAttestation } from '../../io/validate/device-attest-01.ts';
 import { readCertificate } from '../../server/x509/certificate.ts';
 import { readCsr } from '../../server/x509/csr.ts';
 import { readPublicKey } from '../../server/x509/public-key.ts';
+import { USAGE_CODE } from '../check/verdict.ts';
 import { RunningHash } from '../lib/hash.ts';
 import { type CapsuleStep, replayCapsule } from '../recording.ts';
 import { foldObservation } from '../trace/hash.ts';
@@ -18,7 +20,6 @@ import type { Observation } from '../world/observation.ts';
 import { NOT_DETERMINISTIC } from './one.ts';
 import type { Command } from './session.ts';
 
-const USAGE_CODE = 1;
 const CRASH_CODE = 2;
 
 export const runCapsule: Command = (session) => {
@@ -80,7 +81,7 @@ function readCapsule(file: string): Capsule | string {
     if (cut !== '') notes.push('the last line is cut off');
     return { making: first.making, steps: stepsOf(lines.slice(1)), notes };
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return errorMessage(error);
   }
 }
 
@@ -88,7 +89,7 @@ function readLine(text: string, number: number): RecordingLine {
   try {
     return readRecordingLine(text);
   } catch (error) {
-    throw new Error(`line ${number}: ${error instanceof Error ? error.message : error}`);
+    throw new Error(`line ${number}: ${errorMessage(error)}`);
   }
 }
 

@@ -3,14 +3,13 @@
 // Invariant: the exit code is that of the verdict, or 0 when the file expects the promise to break.
 
 import { FileError, readTextFile } from '../../io/files/operator-file.ts';
+import { USAGE_CODE } from '../check/verdict.ts';
 import { optionsText } from '../plan/options.ts';
 import { judge } from '../scenario/run.ts';
 import { readScenario, type Scenario, ScenarioError } from '../scenario/scenario.ts';
 import { tell } from './one.ts';
 import type { Command, Session } from './session.ts';
 import { shrinkPlan } from './shrink.ts';
-
-const USAGE_CODE = 1;
 
 export const replay: Command = (session) => {
   const file = session.arguments.values.replay!;

@@ -5,7 +5,7 @@
 
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { EXIT_CODES } from '../check/verdict.ts';
+import { EXIT_CODES, USAGE_CODE } from '../check/verdict.ts';
 import { ACTORS, CHECKERS } from '../registry.ts';
 import { type Judged, judge } from '../scenario/run.ts';
 import { readScenario, ScenarioError, writeGolden } from '../scenario/scenario.ts';
@@ -15,7 +15,6 @@ import { trySeed } from './seed.ts';
 
 const FOLDER = 'scenarios';
 const SEEDS_FILE = 'scenarios/bugs/seeds.txt';
-const USAGE_CODE = 1;
 const USAGE = `Usage: npm run scenarios -- [WORDS...] [--rewrite]
 
   WORDS      replay only those whose name, seed or bug description has them

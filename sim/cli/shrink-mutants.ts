@@ -1,7 +1,7 @@
 // How small failing runs become: a table with a row for each seeded defect.
 // Invariant: the average is over all defects that were chosen.
 
-import { EXIT_CODES } from '../check/verdict.ts';
+import { EXIT_CODES, USAGE_CODE } from '../check/verdict.ts';
 import { MUTANTS } from '../mutants/all.ts';
 import type { ShrunkDefect } from '../mutants/shrink.ts';
 import { jobsOf } from './arguments.ts';
@@ -10,7 +10,6 @@ import type { Command, Session } from './session.ts';
 
 /** Of the steps of the run it was made of, percent: the average over all defects. */
 const MAX_PERCENT = 20;
-const USAGE_CODE = 1;
 
 export const shrinkMutants: Command = async (session) => {
   const { values } = session.arguments;

@@ -2,11 +2,11 @@
 // Invariant: nothing of the host but arguments, output and the speedometer reaches a run.
 
 import type { Simulator } from '../../server/cli/command.ts';
+import { USAGE_CODE } from '../check/verdict.ts';
 import { type Arguments, OPTIONS, readArguments, usageText } from './arguments.ts';
 import { commandFor } from './commands.ts';
 import { printLine } from './output.ts';
 
-const USAGE_CODE = 1;
 const CRASH_CODE = 2;
 
 /** `called`: the words that run it, for what it tells people to type. */

@@ -13,7 +13,7 @@ import { factsOf, problemOf } from '../actor/exchange-facts.ts';
 import { isAct, idOf as subjectOf } from '../actor/operator-acts.ts';
 import { isRecallMatter } from '../actor/recalls.ts';
 import { isTask, type TaskCommand } from '../actor/server-tasks.ts';
-import type { Checker, Finding } from '../check/checker.ts';
+import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
 import { storyOf } from '../check/explanation.ts';
 import { outcomesOf } from '../check/model.ts';
 import { wrongBody, wrongForm } from '../check/model-body.ts';
@@ -21,7 +21,6 @@ import { wrongCommandAnswer } from '../check/model-command.ts';
 import { wrongRecallAnswer } from '../check/model-recall.ts';
 import { NodeShelf, type Origins } from '../check/model-store.ts';
 import { wrongTaskAnswer } from '../check/model-task.ts';
-import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'answers are those of a correct CA';
@@ -40,35 +39,26 @@ type Judged = CaCommand | RecallCommand | TaskCommand;
 type Said = WeakMap<WebRequest, readonly WebResponse[]>;
 
 export function answers(): Checker {
-  const nodes: AtNode[] = [];
   const origins: Origins = new Map();
   const said: Said = new WeakMap();
   return {
     name: 'answers',
-    watches: ['start', 'step'],
     // What a liar has written is what a node goes by; the model has not heard of it.
     believesPeers: true,
-    observe: (observation, world) => {
-      if (observation.kind === 'start') {
-        const shelf = new NodeShelf(
-          observation.disk,
-          origins,
-          world.nodes[observation.node]!.policy,
-        );
-        nodes[observation.node] = { shelf, open: new Map(), commands: new Map() };
-      }
-      return observation.kind === 'step'
-        ? follow(nodes[observation.node]!, said, observation, world)
-        : undefined;
-    },
-    atEnd: () => [],
+    ...perProcess(
+      ({ node, disk }, world): AtNode => {
+        const shelf = new NodeShelf(disk, origins, world.nodes[node]!.policy);
+        return { shelf, open: new Map(), commands: new Map() };
+      },
+      (node, step, world) => follow(node, said, step, world),
+    ),
   };
 }
 
 function follow(
   { shelf, open, commands }: AtNode,
   said: Said,
-  { node, input, effects, now }: Extract<Observation, { kind: 'step' }>,
+  { node, input, effects, now }: Observed<'step'>,
   world: WorldView,
 ): Finding | undefined {
   if (input.kind === 'request') open.set(input.request, input.web);

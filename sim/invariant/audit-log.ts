@@ -37,7 +37,6 @@ export function auditLog(): Checker {
       if (isCloned || replaced.has(observation.node)) return undefined;
       return follow(ends, observation.effect.passage, world, observation.node);
     },
-    atEnd: () => [],
   };
 }
 

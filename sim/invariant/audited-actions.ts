@@ -95,7 +95,6 @@ export function auditedActions(): Checker {
       }
       return undefined;
     },
-    atEnd: () => [],
   };
 }
 

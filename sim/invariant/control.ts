@@ -11,10 +11,9 @@ import { fromBase64Url, fromUtf8 } from '../../core/lib/bytes.ts';
 import { authorizationSpec, registerMember, storedStatus } from '../../core/object/records.ts';
 import { factsOf } from '../actor/exchange-facts.ts';
 import { authorizationIn } from '../actor/mail.ts';
-import type { Checker, Finding } from '../check/checker.ts';
+import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { recordText, storyOf } from '../check/explanation.ts';
 import type { DeviceToken } from '../lib/crypto.ts';
-import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'authorizations follow from probes';
@@ -29,13 +28,12 @@ export function control(): Checker {
     observe: (observation, world) => {
       return observation.kind === 'step' ? judge(proven, observation, world) : undefined;
     },
-    atEnd: () => [],
   };
 }
 
 function judge(
   proven: Set<string>,
-  { input, effects, node }: Extract<Observation, { kind: 'step' }>,
+  { input, effects, node }: Observed<'step'>,
   world: WorldView,
 ): Finding | undefined {
   // That the mail was sent proves nothing.

@@ -10,10 +10,9 @@ import { fromBase64Url, fromUtf8 } from '../../core/lib/bytes.ts';
 import { storedStatus } from '../../core/object/records.ts';
 import { bodyOf, factsOf, problemOf } from '../actor/exchange-facts.ts';
 import { serialIn } from '../actor/serial-number.ts';
-import type { Checker, Finding } from '../check/checker.ts';
+import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CommandAnswers } from '../check/command-answers.ts';
 import { nodeStory } from '../check/explanation.ts';
-import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 /** What is known of one node. */
@@ -51,7 +50,7 @@ export function crl(): Checker {
       const told = operators.see(observation);
       // A recall can be off by now, and then nothing was revoked.
       if (told?.command.kind === 'revoke' && bodyOf(told.response)['status'] === 'revoked') {
-        const { node } = observation as Extract<Observation, { kind: 'visible' }>;
+        const { node } = observation as Observed<'visible'>;
         const { serial } = told.command;
         if (!isLogged(serial)) at(node).acknowledged.add(serial);
       }
@@ -82,7 +81,6 @@ export function crl(): Checker {
           return undefined;
       }
     },
-    atEnd: () => [],
   };
 }
 
@@ -108,7 +106,7 @@ function isLogged(serial: string): boolean {
 function orders(
   { numbers, revoked, ordered }: AtNode,
   makers: Map<string, number>,
-  { node, effect }: Extract<Observation, { kind: 'visible' }>,
+  { node, effect }: Observed<'visible'>,
   world: WorldView,
 ): Finding | undefined {
   if (effect.kind !== 'build-crl') return undefined;
@@ -131,7 +129,7 @@ function orders(
 
 function isBuilt(
   { revoked, ordered }: AtNode,
-  { node, input }: Extract<Observation, { kind: 'step' }>,
+  { node, input }: Observed<'step'>,
   world: WorldView,
 ): Finding | undefined {
   if (input.kind !== 'crl-built') return undefined;
@@ -146,7 +144,7 @@ function isBuilt(
 function asks(
   { acknowledged }: AtNode,
   awaited: Map<number, Awaited>,
-  { call, web }: Extract<Observation, { kind: 'call' }>,
+  { call, web }: Observed<'call'>,
 ): void {
   const { route, payload } = factsOf(web);
   if (route === 'crl') awaited.set(call, { acknowledged, count: acknowledged.size });
@@ -159,7 +157,7 @@ function asks(
 function tells(
   at: (node: number) => AtNode,
   awaited: Map<number, Awaited>,
-  { call, node, reply }: Extract<Observation, { kind: 'reply' }>,
+  { call, node, reply }: Observed<'reply'>,
   world: WorldView,
 ): Finding | undefined {
   const waits = awaited.get(call);

@@ -40,6 +40,5 @@ export function deletions(): Checker {
       }
       return finding;
     },
-    atEnd: () => [],
   };
 }

@@ -7,9 +7,8 @@ import type { Record } from '../../core/crdt/record.ts';
 import { isTombstone } from '../../core/crdt/schema.ts';
 import { storedStatus } from '../../core/object/records.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
-import type { Checker, Finding } from '../check/checker.ts';
+import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
 import { nodeStory } from '../check/explanation.ts';
-import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 interface AtNode {
@@ -22,27 +21,19 @@ interface AtNode {
 }
 
 export function disabledOperators(): Checker {
-  const nodes: AtNode[] = [];
   return {
     name: 'disabled-operators',
-    watches: ['start', 'step'],
-    observe: (observation, world) => {
-      if (observation.kind === 'start') {
-        const gone = [...observation.disk.records()].filter(isGone).map(({ id }) => id);
-        const ended = [...observation.disk.records()].flatMap(endIn);
-        nodes[observation.node] = { gone: new Set(gone), ended: new Map(ended), asked: new Map() };
-      }
-      return observation.kind === 'step'
-        ? judge(nodes[observation.node]!, observation, world)
-        : undefined;
-    },
-    atEnd: () => [],
+    ...perProcess(({ disk }): AtNode => {
+      const gone = [...disk.records()].filter(isGone).map(({ id }) => id);
+      const ended = [...disk.records()].flatMap(endIn);
+      return { gone: new Set(gone), ended: new Map(ended), asked: new Map() };
+    }, judge),
   };
 }
 
 function judge(
   { gone, ended, asked }: AtNode,
-  { node, input, effects }: Extract<Observation, { kind: 'step' }>,
+  { node, input, effects }: Observed<'step'>,
   world: WorldView,
 ): Finding | undefined {
   if (input.kind === 'command' && input.command.kind === 'identify') {

@@ -39,7 +39,6 @@ export function dots(): Checker {
       }
       return finding;
     },
-    atEnd: () => [],
   };
 }
 

@@ -13,10 +13,10 @@ import { isTombstone } from '../../core/crdt/schema.ts';
 import { meantBy, wantsInFull } from '../../core/gossip/vector-codec.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { bodyOf, headerOf, idOf } from '../actor/exchange-facts.ts';
-import type { Checker, Finding } from '../check/checker.ts';
+import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { lowered } from '../check/content.ts';
 import { nodeStory, seenOf, storyOf } from '../check/explanation.ts';
-import type { DiskView, Observation } from '../world/observation.ts';
+import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'what is shown is durable';
@@ -72,7 +72,6 @@ export function durableBeforeVisible(): Checker {
           return undefined;
       }
     },
-    atEnd: () => [],
   };
 }
 
@@ -85,7 +84,7 @@ function emit(at: AtNode, effects: readonly Effect[]): void {
 
 function noteCertificates(
   certificates: Map<string, Set<number>>,
-  { node, changes }: Extract<Observation, { kind: 'durable' }>,
+  { node, changes }: Observed<'durable'>,
 ): void {
   for (const { kind, id } of changes.flatMap(({ records }) => records)) {
     if (kind !== 'certificate') continue;
@@ -110,7 +109,7 @@ function isShown(effect: Effect): boolean {
 function shows(
   at: AtNode,
   certificates: ReadonlyMap<string, ReadonlySet<number>>,
-  { node, effect }: Extract<Observation, { kind: 'visible' }>,
+  { node, effect }: Observed<'visible'>,
   world: WorldView,
 ): Finding | undefined {
   if (!isShown(effect)) return undefined;

@@ -5,10 +5,9 @@
 // have met only who is as new. Excuses: what others had on disks that somebody exchanged since.
 
 import { EMPTY_VECTOR } from '../../core/crdt/version-vector.ts';
-import type { Checker, Finding } from '../check/checker.ts';
+import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { nodeStory, vectorOfDisk } from '../check/explanation.ts';
 import { mayCall } from '../world/build.ts';
-import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'a new node serves when it knows what others knew';
@@ -34,12 +33,11 @@ export function firstContact(): Checker {
       }
       return observation.kind === 'durable' ? judge(observation, had, world) : undefined;
     },
-    atEnd: () => [],
   };
 }
 
 function begin(
-  { node, disk }: Extract<Observation, { kind: 'start' }>,
+  { node, disk }: Observed<'start'>,
   had: Map<number, Others>,
   world: WorldView,
 ): void {
@@ -60,7 +58,7 @@ function begin(
 }
 
 function judge(
-  { node, changes }: Extract<Observation, { kind: 'durable' }>,
+  { node, changes }: Observed<'durable'>,
   had: Map<number, Others>,
   world: WorldView,
 ): Finding | undefined {

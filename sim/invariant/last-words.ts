@@ -8,14 +8,13 @@ import { LIMITS } from '../../core/contract/limits.ts';
 import type { RecordKey } from '../../core/crdt/record.ts';
 import { taggedIn, tagOf } from '../../core/object/creator.ts';
 import { factsOf, problemOf } from '../actor/exchange-facts.ts';
-import type { Checker, Finding } from '../check/checker.ts';
+import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { storyOf } from '../check/explanation.ts';
-import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'what a node took with it is not said not to exist';
 
-type Step = Extract<Observation, { kind: 'step' }>;
+type Step = Observed<'step'>;
 
 /** What a request needs that its node lacks, and who has it. */
 interface Need extends RecordKey {
@@ -46,7 +45,6 @@ export function lastWords(): Checker {
       listen(nodes[observation.node]!, observation, world);
       return judge(nodes[observation.node]!, observation, world);
     },
-    atEnd: () => [],
   };
 }
 

@@ -17,10 +17,9 @@ import { keyText, type Record } from '../../core/crdt/record.ts';
 import { ownerOf } from '../../core/lease/leases.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
-import type { Checker, Finding } from '../check/checker.ts';
+import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CommandAnswers, type Told } from '../check/command-answers.ts';
 import { recordText, storyOf } from '../check/explanation.ts';
-import type { Observation } from '../world/observation.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
 const PROMISE = 'nobody takes over work before its lease has lapsed';
@@ -79,15 +78,11 @@ export function leases(): Checker {
         ? new Map()
         : new Map([['smallest lease gap ms', smallestMs]]);
     },
-    atEnd: () => [],
   };
 }
 
 /** A process sees the leases on its disk when it starts. */
-function knownAtStart(
-  { node, disk }: Extract<Observation, { kind: 'start' }>,
-  { nodes }: WorldView,
-): Map<string, Known> {
+function knownAtStart({ node, disk }: Observed<'start'>, { nodes }: WorldView): Map<string, Known> {
   const { boot } = nodes[node]!;
   const sinceMonoMs = nodes[node]!.now().monoMs;
   const known = new Map<string, Known>();
@@ -105,7 +100,7 @@ function follow(
   written: Written,
   received: ReadonlySet<string>,
   world: WorldView,
-  { node, now, input }: Extract<Observation, { kind: 'step' }>,
+  { node, now, input }: Observed<'step'>,
   record: Record,
 ): { readonly gapMs?: number; readonly finding?: Finding } | undefined {
   const key = keyText(record);

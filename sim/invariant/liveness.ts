@@ -27,7 +27,6 @@ export function liveness(): Checker {
       return undefined;
     },
     unsettled: (world) => oldest(nodes, world),
-    atEnd: () => [],
   };
 }
 

@@ -19,7 +19,6 @@ export function logCompleteness(): Checker {
     },
     marks: () =>
       new Map(isStuck ? [['too many voters of the log had forgotten their votes', 1]] : []),
-    atEnd: () => [],
   };
 }
 

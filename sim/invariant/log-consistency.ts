@@ -42,7 +42,6 @@ export function logConsistency(): Checker {
       const promise = 'a checkpoint is consistent with every later one';
       return { promise, nodes: [node], story: nodeStory(world, node, end) };
     },
-    atEnd: () => [],
   };
 }
 

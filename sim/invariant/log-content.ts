@@ -32,6 +32,5 @@ export function logContent(): Checker {
       }
       return undefined;
     },
-    atEnd: () => [],
   };
 }

@@ -53,7 +53,6 @@ export function logMajority(): Checker {
       }
       return undefined;
     },
-    atEnd: () => [],
   };
 }
 

@@ -5,9 +5,8 @@
 // Excuses: the last call to a node that was removed, whose answer comes in and is thrown away; with it
 // requests may go on that have waited for it, and write events of their own.
 
-import type { Checker, Finding } from '../check/checker.ts';
+import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { nodeStory, originOf } from '../check/explanation.ts';
-import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'nobody listens to a node that is not a member';
@@ -19,14 +18,10 @@ export function members(): Checker {
     observe: (observation, world) => {
       return observation.kind === 'step' ? judge(observation, world) : undefined;
     },
-    atEnd: () => [],
   };
 }
 
-function judge(
-  { node, input, effects }: Extract<Observation, { kind: 'step' }>,
-  world: WorldView,
-): Finding | undefined {
+function judge({ node, input, effects }: Observed<'step'>, world: WorldView): Finding | undefined {
   const from = input.kind === 'request' ? input.via?.from : 'from' in input && input.from;
   if (!from) return undefined;
   const { disk } = world.nodes[node]!;

@@ -11,11 +11,10 @@ import type { Record } from '../../core/crdt/record.ts';
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
 import { bodyOf, factsOf } from '../actor/exchange-facts.ts';
 import { idOf, isAct } from '../actor/operator-acts.ts';
-import type { Checker, Finding } from '../check/checker.ts';
+import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CommandAnswers, type Told } from '../check/command-answers.ts';
 import { storyOf } from '../check/explanation.ts';
 import { hidesRung, type Shown, shownBy } from '../check/seen.ts';
-import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const KIND_OF: { readonly [route: string]: string } = {
@@ -61,7 +60,7 @@ export function monotonicitySeen(): Checker {
     watches: ['start', 'step', 'visible', 'disk'],
     observe: (observation, world) => {
       const told = operators.see(observation);
-      const { node } = observation as Extract<Observation, { kind: 'start' }>;
+      const { node } = observation as Observed<'start'>;
       const own = (nodes[node] ??= { best: new Map(), did: new Set(), open: new Map() });
       if (told !== undefined) return doneAgain(own.did, told, node, world);
       switch (observation.kind) {
@@ -81,15 +80,10 @@ export function monotonicitySeen(): Checker {
           return undefined;
       }
     },
-    atEnd: () => [],
   };
 }
 
-function ask(
-  { best, open }: AtNode,
-  { node, input }: Extract<Observation, { kind: 'step' }>,
-  world: WorldView,
-): void {
+function ask({ best, open }: AtNode, { node, input }: Observed<'step'>, world: WorldView): void {
   if (input.kind !== 'request') return;
   const least = leastOf(input.web, node, best, world);
   if (least !== undefined) open.set(input.request, least);
@@ -97,7 +91,7 @@ function ask(
 
 function answer(
   { best, open }: AtNode,
-  { node, effect }: Extract<Observation, { kind: 'visible' }>,
+  { node, effect }: Observed<'visible'>,
   world: WorldView,
 ): Finding | undefined {
   if (effect.kind !== 'respond') return undefined;

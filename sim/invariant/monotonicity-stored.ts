@@ -45,7 +45,6 @@ export function monotonicityStored(): Checker {
       }
       return finding;
     },
-    atEnd: () => [],
   };
 }
 

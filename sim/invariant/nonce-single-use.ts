@@ -11,9 +11,8 @@ import type { WebResponse } from '../../core/contract/effect.ts';
 import { LIMITS } from '../../core/contract/limits.ts';
 import type { Now } from '../../core/lib/time.ts';
 import { factsOf, headerOf, problemOf } from '../actor/exchange-facts.ts';
-import type { Checker, Finding } from '../check/checker.ts';
+import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
 import { storyOf } from '../check/explanation.ts';
-import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'a nonce is good exactly once';
@@ -68,7 +67,6 @@ interface Open {
 }
 
 export function nonceSingleUse(): Checker {
-  const books: Book[] = [];
   const ledger: Ledger = {
     used: new Map(),
     accepted: new Set(),
@@ -77,13 +75,7 @@ export function nonceSingleUse(): Checker {
   };
   return {
     name: 'nonce-single-use',
-    watches: ['start', 'step'],
-    observe: (observation, world) => {
-      if (observation.kind === 'start') books[observation.node] = newBook();
-      if (observation.kind !== 'step') return undefined;
-      return judge(ledger, books[observation.node]!, observation, world);
-    },
-    atEnd: () => [],
+    ...perProcess(newBook, (book, step, world) => judge(ledger, book, step, world)),
   };
 }
 
@@ -94,7 +86,7 @@ function newBook(): Book {
 function judge(
   ledger: Ledger,
   book: Book,
-  { node, input, effects, now }: Extract<Observation, { kind: 'step' }>,
+  { node, input, effects, now }: Observed<'step'>,
   world: WorldView,
 ): Finding | undefined {
   if (input.kind === 'request' && input.web.method === 'POST') {

@@ -6,12 +6,11 @@
 // and go; and the time until all have met.
 
 import { factsOf, headerOf, problemOf } from '../actor/exchange-facts.ts';
-import type { Checker, Finding } from '../check/checker.ts';
+import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { storyOf } from '../check/explanation.ts';
 import { hidesRung, shownBy } from '../check/seen.ts';
 import { HOUR } from '../lib/clock.ts';
 import type { OptionName, Options } from '../plan/options.ts';
-import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'a client never notices that there are several nodes';
@@ -91,7 +90,6 @@ export function oldStates(): Checker {
       open.delete(observation.call);
       return call && judge(call, observation, best, world);
     },
-    atEnd: () => [],
   };
 }
 
@@ -100,7 +98,7 @@ function hasNoReason(options: Options): boolean {
 }
 
 function callOf(
-  { web, atUs }: Extract<Observation, { kind: 'call' }>,
+  { web, atUs }: Observed<'call'>,
   best: ReadonlyMap<string, Shown>,
   nonces: Map<string, number | undefined>,
 ): WatchedRequest {
@@ -117,7 +115,7 @@ function callOf(
 
 function judge(
   { object, rank, isFirstUse }: WatchedRequest,
-  { node, reply, atUs }: Extract<Observation, { kind: 'reply' }>,
+  { node, reply, atUs }: Observed<'reply'>,
   best: Map<string, Shown>,
   world: WorldView,
 ): Finding | undefined {

@@ -74,7 +74,6 @@ export function oneCertificate(): Checker {
           return undefined;
       }
     },
-    atEnd: () => [],
   };
 }
 

@@ -8,11 +8,10 @@ import type { WebResponse } from '../../core/contract/effect.ts';
 import { sameJson } from '../../core/crdt/canonical.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { bodyOf, factsOf, idOf, problemOf } from '../actor/exchange-facts.ts';
-import type { Checker, Finding } from '../check/checker.ts';
+import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { storyOf } from '../check/explanation.ts';
 import { shownBy } from '../check/seen.ts';
 import { HOUR } from '../lib/clock.ts';
-import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'a client reads what it was told';
@@ -91,7 +90,6 @@ export function readYourWrites(): Checker {
           return undefined;
       }
     },
-    atEnd: () => [],
   };
 }
 
@@ -99,11 +97,7 @@ function nothing(): Told {
   return { objects: new Map(), contacts: new Map(), writing: new Map(), unclear: new Set() };
 }
 
-function ask(
-  told: Told,
-  open: Map<number, Relies>,
-  { call, web, atUs }: Extract<Observation, { kind: 'call' }>,
-): void {
+function ask(told: Told, open: Map<number, Relies>, { call, web, atUs }: Observed<'call'>): void {
   const { route, ids, payload, bend, account } = factsOf(web);
   const kind = KIND_OF[route];
   if (kind === undefined || bend !== undefined) return;
@@ -129,7 +123,7 @@ function ask(
 function take(
   told: Told,
   relies: Relies | undefined,
-  { node, call, reply, atUs }: Extract<Observation, { kind: 'reply' }>,
+  { node, call, reply, atUs }: Observed<'reply'>,
   world: WorldView,
 ): Finding | undefined {
   if (reply.kind !== 'response') return undefined;

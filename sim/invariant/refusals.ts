@@ -6,9 +6,8 @@
 // nodes that do not know each other.
 
 import { factsOf, problemOf } from '../actor/exchange-facts.ts';
-import type { Checker, Finding } from '../check/checker.ts';
+import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
 import { storyOf } from '../check/explanation.ts';
-import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'nobody is refused for want of what a peer would have told';
@@ -39,25 +38,16 @@ interface Asking {
 }
 
 export function refusals(): Checker {
-  const nodes: Asking[] = [];
   return {
     name: 'refusals',
-    watches: ['start', 'step'],
     believesPeers: true,
-    observe: (observation, world) => {
-      if (observation.kind === 'start') {
-        nodes[observation.node] = { open: new Map(), silent: new Set(), asked: new Set() };
-      }
-      if (observation.kind !== 'step') return undefined;
-      return follow(nodes[observation.node]!, observation, world);
-    },
-    atEnd: () => [],
+    ...perProcess((): Asking => ({ open: new Map(), silent: new Set(), asked: new Set() }), follow),
   };
 }
 
 function follow(
   asking: Asking,
-  { node, input, effects }: Extract<Observation, { kind: 'step' }>,
+  { node, input, effects }: Observed<'step'>,
   world: WorldView,
 ): Finding | undefined {
   const { open, silent, asked } = asking;

@@ -4,9 +4,8 @@
 
 import type { Record } from '../../core/crdt/record.ts';
 import { certificateSpec } from '../../core/object/records.ts';
-import type { Checker, Finding } from '../check/checker.ts';
+import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
 import { originOf, recordText, storyOf } from '../check/explanation.ts';
-import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 /** What one process knows, by id. */
@@ -16,27 +15,19 @@ interface AtNode {
 }
 
 export function reportedKeys(): Checker {
-  const nodes: AtNode[] = [];
   return {
     name: 'reported-keys',
-    watches: ['start', 'step'],
-    observe: (observation, world) => {
-      if (observation.kind === 'start') {
-        const known: AtNode = { reported: new Set(), certificates: new Set() };
-        for (const record of observation.disk.records()) note(known, record);
-        nodes[observation.node] = known;
-      }
-      return observation.kind === 'step'
-        ? judge(nodes[observation.node]!, observation, world)
-        : undefined;
-    },
-    atEnd: () => [],
+    ...perProcess(({ disk }) => {
+      const known: AtNode = { reported: new Set(), certificates: new Set() };
+      for (const record of disk.records()) note(known, record);
+      return known;
+    }, judge),
   };
 }
 
 function judge(
   known: AtNode,
-  { node, effects }: Extract<Observation, { kind: 'step' }>,
+  { node, effects }: Observed<'step'>,
   world: WorldView,
 ): Finding | undefined {
   const own = originOf(world.nodes[node]!.disk);

@@ -38,7 +38,6 @@ export function resurrection(): Checker {
       }
       return finding;
     },
-    atEnd: () => [],
   };
 }
 

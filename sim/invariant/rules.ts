@@ -12,10 +12,9 @@ import type { Record } from '../../core/crdt/record.ts';
 import type { Now } from '../../core/lib/time.ts';
 import { authorizationSpec, orderSpec, registerMember } from '../../core/object/records.ts';
 import { factsOf, problemOf } from '../actor/exchange-facts.ts';
-import type { Checker, Finding } from '../check/checker.ts';
+import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
 import { originOf, recordText, storyOf } from '../check/explanation.ts';
 import { isClosedNow, mayOrder } from '../check/model-rules.ts';
-import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const HOUR_MS = 3_600_000;
@@ -36,34 +35,20 @@ interface AtNode {
 }
 
 export function rules(): Checker {
-  const nodes: AtNode[] = [];
   return {
     name: 'rules',
-    watches: ['start', 'step'],
-    observe: (observation, world) => {
-      if (observation.kind === 'start') {
-        const { policy } = world.nodes[observation.node]!;
-        const records = policy.rules === undefined ? [] : [...observation.disk.records()];
-        const known = records.filter(({ kind }) => COUNTED.has(kind));
-        nodes[observation.node] = {
-          policy,
-          known: new Set(known.map(({ id }) => id)),
-          accounts: new Map(),
-          moments: new Map(),
-          open: new Map(),
-        };
-      }
-      return observation.kind === 'step'
-        ? follow(nodes[observation.node]!, observation, world)
-        : undefined;
-    },
-    atEnd: () => [],
+    ...perProcess(({ node, disk }, world): AtNode => {
+      const { policy } = world.nodes[node]!;
+      const records = policy.rules === undefined ? [] : [...disk.records()];
+      const known = new Set(records.filter(({ kind }) => COUNTED.has(kind)).map(({ id }) => id));
+      return { policy, known, accounts: new Map(), moments: new Map(), open: new Map() };
+    }, follow),
   };
 }
 
 function follow(
   at: AtNode,
-  { node, now, input, effects }: Extract<Observation, { kind: 'step' }>,
+  { node, now, input, effects }: Observed<'step'>,
   world: WorldView,
 ): Finding | undefined {
   if (input.kind === 'configure') at.policy = input.policy;

@@ -8,10 +8,9 @@
 import { LIMITS } from '../../core/contract/limits.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { factsOf, headerOf, problemOf } from '../actor/exchange-facts.ts';
-import type { Checker, Finding } from '../check/checker.ts';
+import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { lowered, mayBeSwept } from '../check/content.ts';
 import { originOf, recordText, storyOf } from '../check/explanation.ts';
-import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'whoever takes a nonce knows what came with it';
@@ -51,7 +50,6 @@ export function sessions(): Checker {
           return undefined;
       }
     },
-    atEnd: () => [],
   };
 }
 
@@ -59,7 +57,7 @@ export function sessions(): Checker {
 function take(
   open: Map<number, Open>,
   acknowledged: ReadonlyMap<string, Acknowledged>,
-  { node, input, now }: Extract<Observation, { kind: 'step' }>,
+  { node, input, now }: Observed<'step'>,
 ): void {
   if (input.kind === 'abandon') open.delete(input.request);
   // It came back to the maker of its object.
@@ -76,7 +74,7 @@ function take(
 /** Notes what an answer acknowledges that was written in the step which answers. */
 function issue(
   acknowledged: Map<string, Acknowledged>,
-  { node, effects }: Extract<Observation, { kind: 'step' }>,
+  { node, effects }: Observed<'step'>,
   { nodes }: WorldView,
 ): void {
   const at = effects.findIndex(({ kind }) => kind === 'respond');
@@ -95,7 +93,7 @@ function issue(
 function judge(
   open: Map<number, Open>,
   acknowledged: Map<string, Acknowledged>,
-  { node, effect }: Extract<Observation, { kind: 'visible' }>,
+  { node, effect }: Observed<'visible'>,
   world: WorldView,
 ): Finding | undefined {
   if (effect.kind !== 'respond') return undefined;

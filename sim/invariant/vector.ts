@@ -48,7 +48,6 @@ export function vector(): Checker {
       }
       return finding;
     },
-    atEnd: () => [],
   };
 }
 

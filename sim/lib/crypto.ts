@@ -22,7 +22,7 @@ import {
   toHex,
   toUtf8,
 } from '../../core/lib/bytes.ts';
-import type { Reading } from '../../core/lib/json.ts';
+import { bad, type Reading } from '../../core/lib/json.ts';
 import { digestOf, keyedDigest } from './hash.ts';
 
 /** A key pair of a client. */
@@ -200,10 +200,6 @@ function readPlain(der: Uint8Array, member: string): Reading<unknown> {
     // Falls through to the refusal.
   }
   return bad('this cannot be read');
-}
-
-function bad(reason: string): { readonly ok: false; readonly reason: string } {
-  return { ok: false, reason };
 }
 
 function stretch(tag: Uint8Array, length: number): Uint8Array {

@@ -4,7 +4,7 @@
 // Never here: which members there are (verbs.ts, operations.ts).
 
 import { CHALLENGE_TYPES } from '../../core/contract/validation.ts';
-import type { Json } from '../../core/lib/json.ts';
+import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import { nearest } from '../../core/lib/suggest.ts';
 import { isRevocationReason, REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
 import { CLIENTS, type Endpoint } from '../plan/plan.ts';
@@ -57,7 +57,7 @@ export const WORD: Notation = asIs((value) => {
   return expect(typeof value === 'string' && value !== '', value as string, 'a text');
 });
 export const TABLE: Notation = asIs((value) => {
-  return jsonOf(expect(isTable(value), value, 'a table such as { names = ["a.example"] }'));
+  return jsonOf(expect(isJsonObject(value), value, 'a table such as { names = ["a.example"] }'));
 });
 /** Members of the policy (core/contract/policy.ts) that a reload changes. */
 export const POLICY: Notation = asIs((value, world) => {
@@ -141,10 +141,6 @@ export function suggestion(word: string, known: readonly string[]): string {
   return close === undefined ? '' : `; did you mean ${close}?`;
 }
 
-export function isTable(value: unknown): value is { readonly [name: string]: unknown } {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
 /** Stands in the file as it stands in the plan. */
 function asIs(read: Notation['read']): Notation {
   return { read, write: (value) => value as TomlValue };
@@ -184,7 +180,7 @@ function listOf(notation: Notation): Notation {
 }
 
 function isIdentifier(value: unknown): boolean {
-  if (!isTable(value)) return false;
+  if (!isJsonObject(value)) return false;
   // RFC 9444: who would rather prove a domain, or wants to speak for all names below it, says so.
   const { type, value: name, ancestorDomain = '', subdomainAuthAllowed = true, ...rest } = value;
   const isPlain = ['dns', 'email', 'ip'].includes(String(type)) && typeof name === 'string';
@@ -208,7 +204,7 @@ function jsonOf(value: unknown): Json {
   if (Array.isArray(value)) return value.map(jsonOf);
   if (typeof value === 'string' || typeof value === 'boolean') return value;
   if (typeof value === 'number' && Number.isFinite(value)) return value;
-  const isPlain = isTable(value) && Object.getPrototypeOf(value) === null;
+  const isPlain = isJsonObject(value) && Object.getPrototypeOf(value) === null;
   const table = expect(isPlain, value, 'without dates and endless numbers; write them as text');
   return Object.fromEntries(
     Object.entries(table as object).map(([name, one]) => [name, jsonOf(one)]),

@@ -2,7 +2,7 @@
 // its `with`. One table serves reading, the README's list, and the messages about both.
 // Invariant: what is let through here can be carried out.
 
-import type { Json } from '../../core/lib/json.ts';
+import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import { MISTAKES } from '../actor/client-certificate.ts';
 import { KEYS } from '../actor/client-flow.ts';
 import { PREY_NAMES, RENEWED_NAMES } from '../actor/client-misuse.ts';
@@ -12,7 +12,6 @@ import { CHOICES, KEYED } from '../world/profiles.ts';
 import {
   COUNT,
   IDENTIFIERS,
-  isTable,
   NODE,
   type Notation,
   oneOf,
@@ -145,7 +144,7 @@ export function refuseOperation(
   }
   const operationMembers = table[operation]!;
   const known = Object.keys(operationMembers);
-  const values: { readonly [name: string]: unknown } = isTable(given) ? given : {};
+  const values: { readonly [name: string]: unknown } = isJsonObject(given) ? given : {};
   for (const name of Object.keys(values)) {
     if (known.includes(name)) continue;
     const has = known.length === 0 ? 'nothing' : known.join(', ');

@@ -12,12 +12,13 @@
 
 import { parse, TomlError } from 'smol-toml';
 import { unreachable } from '../../core/lib/assert.ts';
+import { isJsonObject } from '../../core/lib/json.ts';
 import { SECOND } from '../lib/clock.ts';
 import { OPTION_NAMES, type Options, optionSpec, quiet, refuseOptions } from '../plan/options.ts';
 import { type Decision, happens, type Plan, sorted } from '../plan/plan.ts';
 import { durationText } from '../plan/text.ts';
 import type { ObservationKind } from '../world/observation.ts';
-import { isTable, suggestion, type TomlValue } from './notation.ts';
+import { suggestion, type TomlValue } from './notation.ts';
 import { readDecision, writeDecision } from './verbs.ts';
 
 export type Expectation =
@@ -84,7 +85,7 @@ export function readScenario(text: string, file: string): Scenario {
   const options = readOptions(top['options'] ?? {}, fail);
   const decisions = listOf(top['decisions'] ?? [], 'decisions', fail).map((table, index) => {
     const path = `decisions[${index}]`;
-    if (!isTable(table)) return fail(path, 'must be a table; write [[decisions]] above it');
+    if (!isJsonObject(table)) return fail(path, 'must be a table; write [[decisions]] above it');
     const failAt: Fail = (name, message) => fail(`${path}.${name}`, message);
     const decision = readDecision(table, options, failAt);
     return happens(decision, options) ? decision : refuseLate(decision, options, failAt);
@@ -143,7 +144,7 @@ function parseToml(text: string, file: string): { readonly [name: string]: unkno
 }
 
 function readOptions(value: unknown, fail: Fail): Options {
-  if (!isTable(value)) return fail('options', 'must be a table');
+  if (!isJsonObject(value)) return fail('options', 'must be a table');
   for (const [name, entry] of Object.entries(value)) {
     const refusal = refuseOptions({ [name]: entry } as Partial<Options>);
     if (refusal !== undefined) fail(`options.${name}`, `cannot be used: ${refusal}`);
@@ -173,7 +174,7 @@ function readExpectation(top: { readonly [name: string]: unknown }, fail: Fail):
 
 function readGolden(value: unknown, fail: Fail): Golden | undefined {
   if (value === undefined) return undefined;
-  if (!isTable(value)) return fail('golden', 'must be a table');
+  if (!isJsonObject(value)) return fail('golden', 'must be a table');
   refuseUnknown(value, GOLDEN, 'golden.', fail);
   const { hash, kinds, lines } = value;
   if ((kinds === undefined) !== (lines === undefined)) {

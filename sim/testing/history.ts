@@ -63,7 +63,7 @@ export class History {
   }
 
   end(): readonly Finding[] {
-    return this.#checker.atEnd(this.world);
+    return this.#checker.atEnd?.(this.world) ?? [];
   }
 
   unsettled(): string | undefined {

@@ -8,7 +8,7 @@ import type { IssueAnswer } from '../../core/contract/issuance.ts';
 import { labelOf } from '../../core/contract/labels.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { unreachable } from '../../core/lib/assert.ts';
-import type { Json } from '../../core/lib/json.ts';
+import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import { RunningHash } from '../lib/hash.ts';
 import type { Content } from '../world/message.ts';
 import type { Changes, Observation, Reply } from '../world/observation.ts';
@@ -277,7 +277,7 @@ function foldContent(hash: RunningHash, content: Content): void {
  * once, however often they are said.
  */
 function foldMessage(hash: RunningHash, message: Json): void {
-  if (!isObject(message)) {
+  if (!isJsonObject(message)) {
     hash.json(message);
     return;
   }
@@ -308,11 +308,7 @@ function wordOf(vector: readonly Json[]): number {
 /** `[kind, id, origin, seq, fields]` */
 function foldPageRecord(hash: RunningHash, record: Json): void {
   if (!Array.isArray(record)) hash.json(record);
-  else for (const part of record as readonly Json[]) if (!isObject(part)) hash.json(part);
-}
-
-function isObject(json: Json): json is { readonly [member: string]: Json } {
-  return typeof json === 'object' && json !== null && !Array.isArray(json);
+  else for (const part of record as readonly Json[]) if (!isJsonObject(part)) hash.json(part);
 }
 
 function foldReply(hash: RunningHash, reply: Reply): void {

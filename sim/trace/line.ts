@@ -7,6 +7,7 @@ import type { Command, Input } from '../../core/contract/input.ts';
 import { labelOf } from '../../core/contract/labels.ts';
 import { unreachable } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
+import { counted } from '../../core/lib/time.ts';
 import { idOf } from '../actor/operator-acts.ts';
 import { endpointName } from '../plan/plan.ts';
 import { describeDecision } from '../plan/text.ts';
@@ -61,7 +62,7 @@ export function describe(seen: Observation): EventText {
     case 'step':
       return at(seen.node, inputText(seen.input), seen.effects.map(effectText).join(', '));
     case 'durable':
-      return at(seen.node, countText(seen.changes.length, 'commit'), changesText(seen.changes));
+      return at(seen.node, counted(seen.changes.length, 'commit'), changesText(seen.changes));
     case 'visible':
       return at(seen.node, effectText(seen.effect), '');
     case 'crash':
@@ -246,7 +247,7 @@ function pollText(question: Json): string {
 /** `order/a1b2, account/… -authorization/…`; a change of facts alone is `3 facts`. */
 function changesText(changes: readonly Changes[]): string {
   const names = changes.flatMap(({ records, forget, metadata: facts, local = [] }) => {
-    if (records.length + forget.length + local.length === 0) return [countText(facts.size, 'fact')];
+    if (records.length + forget.length + local.length === 0) return [counted(facts.size, 'fact')];
     return [
       ...records.map(({ kind, id }) => `${kind}/${shortId(id)}`),
       ...[...new Set(local.map(({ kind }) => kind))],
@@ -330,10 +331,6 @@ export function contentText(content: Content): string {
     default:
       return unreachable(content);
   }
-}
-
-function countText(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 /** What an operator wants, and of what. */

@@ -104,11 +104,6 @@ export async function prepareMariadb(
   }
 }
 
-/** Gives the lock back sooner than the end of the connection would. */
-export async function releaseMariadb(connection: Connection): Promise<void> {
-  await connection.query('DO RELEASE_ALL_LOCKS()');
-}
-
 /**
  * Brings the schema to the newest version, step by step: here each step is a transaction of its
  * own, so after a crash a migration begins again, and its steps bear that.

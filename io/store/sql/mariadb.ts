@@ -8,14 +8,8 @@ import type { RecordKey } from '../../../core/crdt/record.ts';
 import type { DatabaseServer } from '../../config/setting/database-url.ts';
 import { type Cell, type FoundRow, ROW_CELLS, TERM_CELLS } from '../row.ts';
 import type { Store } from '../store.ts';
-import { type Condition, conditionsOf, isIndexedState, RECORD_COLUMNS } from './conditions.ts';
-import {
-  connectMariadb,
-  explainMariadb,
-  type Link,
-  prepareMariadb,
-  releaseMariadb,
-} from './mariadb-open.ts';
+import { conditionsOf, isIndexedState, RECORD_COLUMNS } from './conditions.ts';
+import { connectMariadb, explainMariadb, type Link, prepareMariadb } from './mariadb-open.ts';
 import { outdatedBy } from './search-terms.ts';
 import { openServerStore } from './server-store.ts';
 import {
@@ -114,8 +108,9 @@ class MariadbSession implements Session {
   }
 
   async select(selection: Selection): Promise<FoundRow[]> {
-    const parameters: unknown[] = [];
-    const where = conditionsOf(selection).flatMap((condition) => sqlOf(condition, parameters));
+    const conditions = conditionsOf(selection);
+    const where = conditions.map(({ column, operator }) => `${column} ${operator} ?`);
+    const parameters = conditions.map(({ value }) => value);
     const sql = `SELECT ${RECORD_COLUMNS} FROM records ${hintFor(selection)}
       WHERE ${where.join(' AND ')} ORDER BY id LIMIT ?`;
     return (await this.#query(sql, [...parameters, selection.limit])) as FoundRow[];
@@ -148,7 +143,8 @@ class MariadbSession implements Session {
   }
 
   async end(): Promise<void> {
-    await releaseMariadb(this.#connection);
+    // Releases the lock sooner than closing the connection would.
+    await this.#connection.query('DO RELEASE_ALL_LOCKS()');
     await this.#connection.end();
   }
 
@@ -185,9 +181,4 @@ function hintFor({ owner, state, expiresBeforeMs }: Selection): string {
   if (owner !== undefined) return 'FORCE INDEX (records_by_owner)';
   if (isIndexedState(state)) return 'FORCE INDEX (records_by_state)';
   return expiresBeforeMs === undefined ? '' : 'FORCE INDEX (records_by_expiry)';
-}
-
-function sqlOf({ column, operator, value }: Condition, parameters: unknown[]): string[] {
-  parameters.push(value);
-  return [`${column} ${operator} ?`];
 }

@@ -62,7 +62,7 @@ export async function connectPostgres(
     await setUp(client, server, options);
   } catch (error) {
     client.end().catch(() => {});
-    throw error instanceof StoreError ? error : explainPostgres(server, error);
+    throw explainPostgres(server, error);
   }
   return client;
 }
@@ -83,7 +83,7 @@ export async function preparePostgres(
     await within(MIGRATION_MS, late, cut, work());
   } catch (error) {
     cut();
-    throw error instanceof StoreError ? error : explainPostgres(server, error);
+    throw explainPostgres(server, error);
   }
 }
 

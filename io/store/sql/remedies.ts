@@ -2,6 +2,7 @@
 // Invariant: the texts name the server without its password.
 
 import { isIP } from 'node:net';
+import { ownValue } from '../../../core/lib/json.ts';
 import {
   type DatabaseServer,
   isSocket,
@@ -53,8 +54,7 @@ export function explain(
   { code, message, isLost }: ServerFailure,
   remedies: { readonly [code: string]: string },
 ): StoreError {
-  const known = Object.hasOwn(remedies, code) ? remedies[code] : undefined;
-  const remedy = known ?? (Object.hasOwn(REMEDIES, code) ? REMEDIES[code] : undefined);
+  const remedy = ownValue(remedies, code) ?? ownValue(REMEDIES, code);
   const said = message.trim() === '' ? code : message.trim().replace(/\s*\n\s*/g, ' ');
   const detail = `${labelOf(server)}: ${said}${remedy === undefined ? '' : `; ${remedy}`}`;
   if (IS_AWAY.test(code)) return new ServerAway(detail);

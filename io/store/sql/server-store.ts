@@ -21,6 +21,7 @@ import {
   MAX_WAITING,
   type Query,
   type Store,
+  StoreCounters,
   StoreError,
   type StoreStats,
 } from '../store.ts';
@@ -34,8 +35,6 @@ interface Job {
   /** When its connection breaks, it fails and is not asked again. */
   readonly isLastTry?: boolean;
 }
-
-type Counters = { -readonly [K in keyof StoreStats]: StoreStats[K] };
 
 /** The server ends statements sooner; beyond this the network or the server is gone. */
 const ANSWER_MS = 45_000;
@@ -60,7 +59,7 @@ export async function openServerStore(
 class ServerStore implements Store {
   readonly #connector: Connector;
   readonly #maxConnections: number;
-  readonly #stats: Counters = { commits: 0, recordsWritten: 0, reads: 0, recordsRead: 0 };
+  readonly #stats = new StoreCounters();
   readonly #queue: Job[] = [];
   readonly #running = new Map<Job, Session>();
   /** Sessions with nothing to do; the one that writes stands first. */
@@ -106,8 +105,7 @@ class ServerStore implements Store {
       const stale = revised.length === 0 ? [] : staleTerms(await session.load(revised), terms);
       await session.commit({ ...changes, stale });
     });
-    this.#stats.commits += 1;
-    this.#stats.recordsWritten += records;
+    this.#stats.committed(records);
   }
 
   async load(keys: readonly RecordKey[]): Promise<(Record | undefined)[]> {
@@ -154,7 +152,7 @@ class ServerStore implements Store {
 
   async meta(): Promise<Map<string, string>> {
     const facts = await this.#ask(false, (session) => session.meta());
-    this.#count(1, 0);
+    this.#stats.read(1, 0);
     return new Map(facts);
   }
 
@@ -163,7 +161,7 @@ class ServerStore implements Store {
   }
 
   stats(): StoreStats {
-    return { ...this.#stats };
+    return this.#stats.snapshot();
   }
 
   close(): Promise<void> {
@@ -311,18 +309,13 @@ class ServerStore implements Store {
       const row = found.get(text);
       return row && recordOf(...row);
     });
-    this.#count(texts.length === 0 ? 0 : 1, rows.length);
+    this.#stats.read(texts.length === 0 ? 0 : 1, rows.length);
     return records;
   }
 
   #unpack(rows: readonly FoundRow[]): Record[] {
-    this.#count(1, rows.length);
+    this.#stats.read(1, rows.length);
     return rows.map((row) => recordOf(...row));
-  }
-
-  #count(reads: number, records: number): void {
-    this.#stats.reads += reads;
-    this.#stats.recordsRead += records;
   }
 }
 

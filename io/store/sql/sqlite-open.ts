@@ -4,6 +4,7 @@
 
 import { closeSync, existsSync, mkdirSync, openSync, realpathSync, statSync } from 'node:fs';
 import { dirname, isAbsolute } from 'node:path';
+import { errorCode } from '../../../core/lib/errors.ts';
 import { type SqliteInfo, StoreError } from '../store.ts';
 import { MIGRATIONS, type Migration } from './schema.ts';
 import { chooseDriver, type SqliteConnection, type SqliteDriver } from './sqlite-driver.ts';
@@ -157,7 +158,7 @@ function createPrivate(file: string): void {
   try {
     closeSync(openSync(file, 'wx', 0o600));
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
+    if (errorCode(error) !== 'EEXIST') throw error;
   }
 }
 

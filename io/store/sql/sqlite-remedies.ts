@@ -3,6 +3,7 @@
 
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { errorMessage } from '../../../core/lib/errors.ts';
 import { StoreError } from '../store.ts';
 
 const REMEDIES: readonly (readonly [said: RegExp, remedy: (path: string) => string])[] = [
@@ -16,7 +17,7 @@ const REMEDIES: readonly (readonly [said: RegExp, remedy: (path: string) => stri
 /** The error to raise: which file, what happened, and the remedy where there is one. */
 export function explainSqlite(path: string, error: unknown): StoreError {
   if (error instanceof StoreError) return error;
-  const said = error instanceof Error ? error.message : String(error);
+  const said = errorMessage(error);
   const remedy = REMEDIES.find(([pattern]) => pattern.test(said))?.[1](path);
   return new StoreError('failed', `${path}: ${said}${remedy === undefined ? '' : `; ${remedy}`}`);
 }

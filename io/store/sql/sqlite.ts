@@ -25,6 +25,7 @@ import {
   type Query,
   type SqliteInfo,
   type Store,
+  StoreCounters,
   StoreError,
   type StoreStats,
 } from '../store.ts';
@@ -38,8 +39,6 @@ interface Waiting {
   readonly resolve: (answer: unknown) => void;
   readonly reject: (error: StoreError) => void;
 }
-
-type Counters = { -readonly [K in keyof StoreStats]: StoreStats[K] };
 
 // The path of the compiled module, which stands beside this one.
 const WORKER = new URL('./sqlite-worker.js', import.meta.url);
@@ -63,7 +62,7 @@ class SqliteStore implements Store {
   sqlite?: SqliteInfo;
   readonly #worker: Worker;
   readonly #waiting: Waiting[] = [];
-  readonly #stats: Counters = { commits: 0, recordsWritten: 0, reads: 0, recordsRead: 0 };
+  readonly #stats = new StoreCounters();
   #refusal: StoreError | undefined;
   #isLost = false;
   #closing: Promise<void> | undefined;
@@ -84,8 +83,7 @@ class SqliteStore implements Store {
       this.#refusal ??= new StoreError('stopped', (error as Error).message);
       throw error;
     }
-    this.#stats.commits += 1;
-    this.#stats.recordsWritten += batch.records.length;
+    this.#stats.committed(batch.records.length);
   }
 
   async load(keys: readonly RecordKey[]): Promise<(Record | undefined)[]> {
@@ -118,7 +116,7 @@ class SqliteStore implements Store {
 
   async meta(): Promise<Map<string, string>> {
     const facts = (await this.#ask(['meta'])) as [string, string][];
-    this.#count(1, 0);
+    this.#stats.read(1, 0);
     return new Map(facts);
   }
 
@@ -127,7 +125,7 @@ class SqliteStore implements Store {
   }
 
   stats(): StoreStats {
-    return { ...this.#stats };
+    return this.#stats.snapshot();
   }
 
   close(): Promise<void> {
@@ -171,18 +169,13 @@ class SqliteStore implements Store {
 
   #unpackSome(rows: readonly (FoundRow | undefined)[]): (Record | undefined)[] {
     const records = rows.map((row) => row && recordOf(...row));
-    this.#count(rows.length, records.filter((record) => record !== undefined).length);
+    this.#stats.read(rows.length, records.filter((record) => record !== undefined).length);
     return records;
   }
 
   #unpack(rows: readonly FoundRow[]): Record[] {
-    this.#count(1, rows.length);
+    this.#stats.read(1, rows.length);
     return rows.map((row) => recordOf(...row));
-  }
-
-  #count(reads: number, records: number): void {
-    this.#stats.reads += reads;
-    this.#stats.recordsRead += records;
   }
 }
 
