@@ -164,12 +164,11 @@ function conclude(world: Simulation, recorder: Recorder): void {
 }
 
 function resultOf(world: Simulation, recorder: Recorder): Result {
-  const { violations, hash, checkpoints, events } = recorder;
+  const { violations, hash, events } = recorder;
   return {
     verdict: verdictOf(world, violations),
     violations,
     traceHash: hash.hex(),
-    checkpoints,
     events,
     counts: sortedObject(recorder.counts),
     marks: sortedObject(recorder.marks),

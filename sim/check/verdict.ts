@@ -21,8 +21,6 @@ export interface Result {
   readonly violations: readonly Violation[];
   /** 16 hexadecimal digits over every event. */
   readonly traceHash: string;
-  /** The hash after every 1,000 events. */
-  readonly checkpoints: readonly string[];
   readonly events: number;
   /** Observations by kind and what checkers counted, sorted by name. */
   readonly counts: { readonly [name: string]: number };

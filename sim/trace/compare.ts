@@ -1,48 +1,59 @@
-// Proof that a run depends on its plan alone: it is run again, and the two traces are compared step
-// by step. Where they part, both events are named.
-// Invariant: says nothing when, and only when, the traces are the same.
+// Checks that a run depends on its plan alone: runs it twice, compares the trace hashes after
+// every event, and names the first event that differs.
 
+import { RunningHash } from '../lib/hash.ts';
+import { lineOf } from './line.ts';
 import type { TraceSink } from './recorder.ts';
-import { type Chain, firstDivergence, Trace } from './trace.ts';
 
-/** Runs one plan from its beginning to its end, and shows every observation to the sink. */
+/** Runs one plan from start to end, and shows every observation to the sink. */
 export type Rerun = (sink: TraceSink) => void;
 
 export interface CheckResult {
   readonly events: number;
   readonly hash: string;
-  /** What differed, as lines to print; undefined when nothing did. */
+  /** What differed, as lines to print; undefined if nothing did. */
   readonly divergence?: readonly string[];
 }
 
-/** Runs twice and compares; a third run is made to put the first run's event into words. */
-export function checkDeterminism(rerun: Rerun): CheckResult {
-  const first = new Trace({ forComparison: true });
-  rerun(first.sink);
-  const second = new Trace({ forComparison: true, against: first });
-  rerun(second.sink);
-  const { count: events, hash } = first;
-  const found = firstDivergence(first, second);
-  if (found === undefined) return { events, hash };
-  return { events, hash, divergence: nameDivergence(rerun, first, second, found.index) };
+interface Trace {
+  /** 32 bits of the running hash after each event. */
+  readonly links: readonly number[];
+  readonly hash: string;
+  /** The first event that was picked. Formatting every event would be too slow. */
+  readonly picked: { readonly index: number; readonly line: string } | undefined;
 }
 
-function nameDivergence(
-  rerun: Rerun,
-  first: Trace & Chain,
-  second: Trace,
-  index: number,
-): readonly string[] {
-  const third = new Trace({ watch: index });
-  rerun(third.sink);
-  const isFirst = index < first.count && third.watched?.link === first.linkAt(index);
-  const end = '(the run was over)';
-  const unknown = '(a third run did yet another thing here)';
-  const was = index >= first.count ? end : isFirst ? third.watched!.line : unknown;
-  return [
+const OVER = '(the run was over)';
+const UNKNOWN = '(a third run did yet another thing here)';
+
+/** If the two runs differ, a third one recovers the text of the first run's event. */
+export function checkDeterminism(rerun: Rerun): CheckResult {
+  const first = trace(rerun, () => false);
+  const second = trace(rerun, (index, link) => first.links[index] !== link);
+  const [events, hash] = [first.links.length, first.hash];
+  if (second.hash === hash && second.links.length === events) return { events, hash };
+  const index = second.picked?.index ?? second.links.length;
+  const third = trace(rerun, (at) => at === index);
+  const repeated = third.links[index] === first.links[index] ? third.picked?.line : UNKNOWN;
+  const divergence = [
     `two runs of one plan differ from event ${index + 1} on`,
-    `  first run:  ${was}`,
-    `  second run: ${second.divergence?.line ?? end}`,
-    `  ${first.count} events, trace ${first.hash}; then ${second.count} events, trace ${second.hash}`,
+    `  first run:  ${index < events ? repeated : OVER}`,
+    `  second run: ${second.picked?.line ?? OVER}`,
+    `  ${events} events, trace ${hash}; then ${second.links.length} events, trace ${second.hash}`,
   ];
+  return { events, hash, divergence };
+}
+
+function trace(rerun: Rerun, isPicked: (index: number, link: number) => boolean): Trace {
+  const links: number[] = [];
+  let running = new RunningHash();
+  let picked: Trace['picked'];
+  rerun((seen, index, hash) => {
+    running = hash;
+    links.push(hash.word);
+    if (picked === undefined && isPicked(index, hash.word)) {
+      picked = { index, line: lineOf(seen, index) };
+    }
+  });
+  return { links, hash: running.hex(), picked };
 }

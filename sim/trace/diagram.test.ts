@@ -16,7 +16,6 @@ const RESULT: Result = {
   verdict: 'pass',
   violations: [],
   traceHash: '0123456789abcdef',
-  checkpoints: [],
   events: 0,
   counts: {},
   marks: {},

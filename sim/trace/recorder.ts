@@ -1,5 +1,5 @@
-// The one place every observation passes: it counts, chains the trace hash with a checkpoint every
-// 1,000 events, shows checkers what they watch, and keeps the last events for stories.
+// The one place every observation passes: it counts, chains the trace hash, shows checkers what
+// they watch, and keeps the last events for stories.
 // Invariant: the hash covers every observation in order, whoever else looks or not.
 
 import type { Checker, CheckerFactory, Finding, Violation } from '../check/checker.ts';
@@ -11,14 +11,12 @@ import { foldObservation } from './hash.ts';
 /** Sees each observation with its number, from 0, after it was added to the hash. */
 export type TraceSink = (observation: Observation, index: number, hash: RunningHash) => void;
 
-export const CHECKPOINT_EVENTS = 1000;
 const RECENT = 4096;
 /** A run that breaks its promises this often is stopped. */
 const MAX_VIOLATIONS = 10;
 
 export class Recorder {
   readonly hash: RunningHash = new RunningHash();
-  readonly checkpoints: string[] = [];
   readonly counts: Map<string, number> = new Map();
   readonly marks: Map<string, number> = new Map();
   readonly violations: Violation[] = [];
@@ -67,7 +65,6 @@ export class Recorder {
     this.#recent[this.#events % RECENT] = observation;
     this.count(observation.kind);
     const index = this.#events++;
-    if (this.#events % CHECKPOINT_EVENTS === 0) this.checkpoints.push(this.hash.hex());
     this.#sink?.(observation, index, this.hash);
     const watching = this.#watching.get(observation.kind);
     if (watching === undefined) return;

@@ -2,10 +2,9 @@ import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Observation } from '../world/observation.ts';
-import { checkDeterminism } from './compare.ts';
+import { type CheckResult, checkDeterminism } from './compare.ts';
 import { lineOf, TRACE_LEGEND, timeText } from './line.ts';
-import { CHECKPOINT_EVENTS, Recorder, type TraceSink } from './recorder.ts';
-import { firstDivergence, Trace, type TraceOptions } from './trace.ts';
+import { Recorder, type TraceSink } from './recorder.ts';
 
 function note(index: number, text = `note ${index}`): Observation {
   return { kind: 'note', atUs: index * 7, node: index % 3, client: -1, text };
@@ -17,19 +16,19 @@ function play(sink: TraceSink, events: readonly Observation[]): void {
   for (const event of events) recorder.observe(event);
 }
 
-function traced(events: readonly Observation[], options: TraceOptions = {}): Trace {
-  const trace = new Trace(options);
-  play(trace.sink, events);
-  return trace;
+function traced(events: readonly Observation[]): CheckResult {
+  return checkDeterminism((sink) => play(sink, events));
 }
 
 function notes(count: number, odd: ReadonlyMap<number, string> = new Map()): Observation[] {
   return Array.from({ length: count }, (_, index) => note(index, odd.get(index)));
 }
 
-/** A trace of notes; `odd` replaces the text at some places. */
-function traceOf(count: number, odd: ReadonlyMap<number, string> = new Map()): Trace {
-  return traced(notes(count, odd), { forComparison: true });
+/** The index of the first event in which two runs are reported to differ. */
+function divergenceOf(a: readonly Observation[], b: readonly Observation[]): number | undefined {
+  let runs = 0;
+  const { divergence } = checkDeterminism((sink) => play(sink, ++runs === 2 ? b : a));
+  return divergence && Number(/from event (\d+) on/.exec(divergence[0]!)![1]) - 1;
 }
 
 test('two different events never pass for the same trace', () => {
@@ -96,27 +95,25 @@ test('what a step did, and what became durable of it, is in the hash', () => {
   assert.is(step(1, 200), hashes[0]);
 });
 
-test('a planted divergence is found where it is, wherever it is, by few comparisons', () => {
-  const count = 12 * CHECKPOINT_EVENTS + 345;
-  const plain = traceOf(count);
+test('a planted divergence is found where it is, wherever it is', () => {
+  const count = 2345;
+  const plain = notes(count);
   const places = fc.integer({ min: 0, max: count - 1 });
   fc.assert(
     fc.property(places, fc.option(places), (place, later) => {
       const odd = new Map([[place, 'odd']]);
       if (later !== null && later > place) odd.set(later, 'odd too');
-      const found = firstDivergence(plain, traceOf(count, odd));
-      assert.is(found?.index, place);
-      assert.ok(found!.comparisons < 20, `${found!.comparisons} comparisons`);
+      assert.is(divergenceOf(plain, notes(count, odd)), place);
     }),
     { numRuns: 40 },
   );
 });
 
 test('a run that ends sooner diverges where it ends', () => {
-  assert.is(firstDivergence(traceOf(2500), traceOf(1234))?.index, 1234);
-  assert.is(firstDivergence(traceOf(2000), traceOf(1000))?.index, 1000);
-  assert.is(firstDivergence(traceOf(0), traceOf(1))?.index, 0);
-  assert.is(firstDivergence(traceOf(2500), traceOf(2500)), undefined);
+  assert.is(divergenceOf(notes(2500), notes(1234)), 1234);
+  assert.is(divergenceOf(notes(2000), notes(1000)), 1000);
+  assert.is(divergenceOf(notes(0), notes(1)), 0);
+  assert.is(divergenceOf(notes(2500), notes(2500)), undefined);
 });
 
 test('a run that depends on more than its plan is told with both events', () => {
@@ -140,13 +137,9 @@ test('a run that depends on its plan alone passes the check', () => {
   const result = checkDeterminism((sink) => play(sink, notes(3000)));
   assert.is(result.divergence, undefined);
   assert.is(result.events, 3000);
-  assert.is(result.hash, traceOf(3000).hash);
-});
-
-test('there is a checkpoint every 1,000 events', () => {
-  assert.is(traceOf(999).checkpoints.length, 0);
-  const trace = traceOf(2500);
-  assert.equal(trace.checkpoints, [traceOf(1000).hash, traceOf(2000).hash]);
+  const recorder = new Recorder([], undefined);
+  for (const event of notes(3000)) recorder.observe(event);
+  assert.is(result.hash, recorder.hash.hex());
 });
 
 test('lines have fixed columns, at most 140 wide, without control characters', () => {
@@ -168,10 +161,8 @@ test('times are read as hours, minutes, seconds and microseconds', () => {
   assert.is(timeText(3_723_000_042), '1:02:03.000042');
 });
 
-test('events are printed as they happen, and no text is built otherwise', () => {
-  const lines: string[] = [];
-  traced([note(0)], { print: (line) => lines.push(line) });
-  assert.equal(lines, ['       1  0:00:00.000000  n0   note      note 0']);
+test('an event is printed with its number, time, node and kind', () => {
+  assert.is(lineOf(note(0), 0), '       1  0:00:00.000000  n0   note      note 0');
 });
 
 test.run();
