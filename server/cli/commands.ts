@@ -16,7 +16,6 @@ import { CONFIG, HERE_OPTIONS, JSON_OPTION, SERVER_CONFIG, SERVER_OPTIONS } from
 import { showReadiness } from './ready.ts';
 import { reloadServer } from './reload.ts';
 import { SHELLS } from './shells.ts';
-import { startSimulator } from './simulate.ts';
 import { startServer } from './start-server.ts';
 import { CA_SHOW_COMMAND, STATUS_COMMAND } from './status-table.ts';
 
@@ -346,7 +345,7 @@ export const COMMANDS: readonly Command[] = [
     ],
     options: [],
     readsItself: true,
-    run: startSimulator,
+    run: async (_, context, args) => (await context.simulator()).run(args),
   },
   {
     words: ['completion'],

@@ -4,6 +4,7 @@
 
 import { accessSync, constants, existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { errorCode } from '../../core/lib/errors.ts';
 import { DEFAULT_CONFIG_FILE } from '../../io/config/index.ts';
 import { type OptionValues, textOption } from './command.ts';
 
@@ -41,9 +42,7 @@ export class ConfigFile {
       action();
       return undefined;
     } catch (error) {
-      return this.#told(
-        error instanceof Error && 'code' in error ? String(error.code) : 'unknown error',
-      );
+      return this.#told(errorCode(error) ?? 'unknown error');
     }
   }
 

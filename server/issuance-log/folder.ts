@@ -2,7 +2,7 @@
 // mounted read-only. It stops the log alone, and may be mended while the server runs.
 // Invariant: what is wrong with the contents of a file is another error.
 
-import { errorMessage } from '../../core/lib/errors.ts';
+import { errorCode, errorMessage } from '../../core/lib/errors.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 
 export class FolderFault extends OperatorError {
@@ -20,13 +20,11 @@ export function inFolder<T>(what: string, act: () => T): T {
 
 export function folderFault(what: string, error: unknown): FolderFault {
   if (error instanceof FolderFault) return error;
-  const reason = errorMessage(error);
-  return new FolderFault(`${what}: ${reason}`, { cause: error });
+  return new FolderFault(`${what}: ${errorMessage(error)}`, { cause: error });
 }
 
 /** Whether the system has said no, here or in what led to this. */
 function isRefusal(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
-  const { code } = error as NodeJS.ErrnoException;
-  return (typeof code === 'string' && /^(?:ERR_FS_)?E[A-Z]+$/.test(code)) || isRefusal(error.cause);
+  return /^(?:ERR_FS_)?E[A-Z]+$/.test(errorCode(error) ?? '') || isRefusal(error.cause);
 }

@@ -2,6 +2,7 @@
 // Invariant: an export examines a bounded number of certificates, and a truncated file says so in its
 // last row. With `cas`, no byte of it depends on other CAs.
 
+import { formatTime } from '../../core/lib/time.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import { StoreError } from '../../io/store/store.ts';
 import {
@@ -79,6 +80,6 @@ async function write(reader: Reader, search: CertificateSearch, nowMs: number): 
 }
 
 function timeText(ms: number | null): string {
-  // A peer can have stored a number that is no date.
-  return ms === null ? '' : (new Date(ms).toJSON()?.replace(/\.\d+Z$/, 'Z') ?? '');
+  // A peer may have stored a number that is not a valid date.
+  return ms === null || Number.isNaN(new Date(ms).getTime()) ? '' : formatTime(ms);
 }

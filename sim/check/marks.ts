@@ -73,6 +73,3 @@ export const MARKS = {
 } as const;
 
 export type MarkName = keyof typeof MARKS;
-
-/** The names a swarm checks. */
-export const MARK_NAMES: readonly string[] = Object.keys(MARKS);

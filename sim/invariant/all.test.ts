@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { MARK_NAMES } from '../check/marks.ts';
+import { MARKS } from '../check/marks.ts';
 import { situations } from '../check/situations.ts';
 import { History, response, status } from '../testing/history.ts';
 import { CHECKERS } from './all.ts';
@@ -19,7 +19,7 @@ test('situations are counted by names that the table of marks has', () => {
   history.exchangeOf(0, web, response('new-order', 201, { status: 'ready' }));
   const marks = checker.marks!();
   assert.is(marks.size, 4);
-  assert.ok([...marks.keys()].every((name) => MARK_NAMES.includes(name)));
+  assert.ok([...marks.keys()].every((name) => Object.hasOwn(MARKS, name)));
 });
 
 test.run();

@@ -13,7 +13,7 @@ test('a jump of the wall clock leaves the monotonic one alone', () => {
   const clock = fresh();
   clock.jumpWall(SECOND, -HOUR);
   assert.equal(clock.now(2 * SECOND), { wallMs: EPOCH_MS + 2000 - 3_600_000, monoMs: 9000 });
-  assert.is(clock.skewUs(2 * SECOND), -HOUR);
+  assert.is(clock.now(2 * SECOND).wallMs, EPOCH_MS + (2 * SECOND - HOUR) / 1000);
 });
 
 test('drift adds up exactly, also over a hundred years', () => {

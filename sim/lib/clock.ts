@@ -41,11 +41,6 @@ export class NodeClock {
     };
   }
 
-  /** How far the wall clock is off, microseconds. */
-  skewUs(atUs: number): number {
-    return valueAt(this.#wall, atUs) - atUs;
-  }
-
   /** Turns the wall clock, either way. */
   jumpWall(atUs: number, byUs: number): void {
     settle(this.#wall, atUs);
