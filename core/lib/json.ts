@@ -29,12 +29,8 @@ const UNSTORABLE = /\0|\p{Surrogate}/u;
 export function readJson(text: string, maxDepth: number): Reading<Json> {
   const { colons, depth } = survey(text);
   if (depth > maxDepth) return bad(`is nested deeper than ${maxDepth} levels`);
-  let value: Json;
-  try {
-    value = JSON.parse(text) as Json;
-  } catch {
-    return bad('is not valid JSON');
-  }
+  const value = parseJson(text);
+  if (value === undefined) return bad('is not valid JSON');
   const members = countMembers(value);
   if (Number.isNaN(members)) return bad('has a number too large to represent');
   // Every member has one colon outside strings, so a member that JSON.parse dropped is missed here.
@@ -43,6 +39,15 @@ export function readJson(text: string, maxDepth: number): Reading<Json> {
     return bad('has a NUL character or an unpaired surrogate in a string');
   }
   return { ok: true, value };
+}
+
+/** `JSON.parse`, but undefined for invalid text. Use `readJson` for input that will be stored. */
+export function parseJson(text: string): Json | undefined {
+  try {
+    return JSON.parse(text) as Json;
+  } catch {
+    return undefined;
+  }
 }
 
 /** Looks up a key that may come from outside: `table[key]` would also find "constructor". */

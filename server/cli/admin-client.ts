@@ -3,7 +3,7 @@
 
 import { request } from 'node:http';
 import { type RequestOptions, request as requestTls } from 'node:https';
-import { ownValue } from '../../core/lib/json.ts';
+import { ownValue, parseJson } from '../../core/lib/json.ts';
 import type { Config } from '../../io/config/index.ts';
 import { parseListenAddress } from '../../io/config/setting/address.ts';
 import { OperatorError } from '../../io/operator-error.ts';
@@ -52,7 +52,7 @@ export async function askAdmin(
   const sent = body === undefined ? '' : JSON.stringify(body);
   const headers = await credentials(server, { method, target: path, body: sent });
   const { status, text } = await callAdmin(server, method, path, sent, headers);
-  const json = parse(text);
+  const json = parseJson(text);
   if (status >= 200 && status < 300 && json !== undefined) return json;
   const reason = reasonIn(json) ?? (status === 404 ? UNKNOWN : `unexpected HTTP status ${status}`);
   throw new AdminFailure(`${nameOf(server)}: ${reason}`, { answer: json, status });
@@ -197,12 +197,4 @@ function reasonIn(json: unknown): string | undefined {
   if ('code' in json && json.code === 'unknown_route') return undefined;
   const { error, fix } = printableData(json) as { readonly error: unknown; readonly fix?: unknown };
   return fix === undefined ? String(error) : `${error}; ${fix}`;
-}
-
-function parse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

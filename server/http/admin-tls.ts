@@ -57,8 +57,7 @@ export class AdminTls {
     const { config, hosts, issuing, issued, isWithdrawn, log } = this.#options;
     const urls = hosts.map(urlOf).filter(isCertifiable);
     const [baseUrl = config.baseUrl, ...formerBaseUrls] = [...new Set(urls)];
-    const { certFile: _, keyFile: __, ...rest } = config.tls;
-    const tls = { ...rest, certFile: undefined, keyFile: undefined };
+    const tls = { ...config.tls, certFile: undefined, keyFile: undefined };
     const own = { ...config, baseUrl, formerBaseUrls, tls };
     const clients = (): ServerOptions => {
       const { chainPem, rootPem = '' } = issuing();

@@ -7,7 +7,7 @@ import type { WebResponse } from '../../core/contract/effect.ts';
 import type { Identifier } from '../../core/contract/identifier.ts';
 import type { WebRequest } from '../../core/contract/input.ts';
 import { fromBase64Url, fromUtf8 } from '../../core/lib/bytes.ts';
-import { isJsonObject, type JsonObject } from '../../core/lib/json.ts';
+import { isJsonObject, type JsonObject, parseJson } from '../../core/lib/json.ts';
 
 /** How a client bends a request on purpose, so that it must be refused. */
 export const BENDS = ['url', 'signature', 'nonce', 'used-nonce', 'content-type', 'kid'] as const;
@@ -148,10 +148,6 @@ function decode(text: unknown): string {
 
 function parseObject(text: string): JsonObject {
   if (!text.startsWith('{')) return EMPTY;
-  try {
-    const value: unknown = JSON.parse(text);
-    return isJsonObject(value) ? value : EMPTY;
-  } catch {
-    return EMPTY;
-  }
+  const value = parseJson(text);
+  return isJsonObject(value) ? value : EMPTY;
 }

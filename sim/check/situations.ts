@@ -5,7 +5,7 @@ import type { Record } from '../../core/crdt/record.ts';
 import { storedStatus } from '../../core/object/records.ts';
 import { bodyOf, problemOf } from '../actor/exchange-facts.ts';
 import type { Observation } from '../world/observation.ts';
-import type { Checker } from './checker.ts';
+import type { Checker, Observed } from './checker.ts';
 import type { MarkName } from './marks.ts';
 
 const STATUS_MARKS: { readonly [status: string]: MarkName } = {
@@ -29,7 +29,6 @@ export function situations(): Checker {
       return undefined;
     },
     marks: () => marks,
-    atEnd: () => [],
   };
 }
 
@@ -64,10 +63,7 @@ function see(observation: Observation, count: (name: MarkName) => void): void {
   }
 }
 
-function seeStep(
-  { input, effects }: Extract<Observation, { kind: 'step' }>,
-  count: (name: MarkName) => void,
-): void {
+function seeStep({ input, effects }: Observed<'step'>, count: (name: MarkName) => void): void {
   if (input.kind === 'abandon') count('a request was abandoned');
   const isChore = input.kind === 'boot' || input.kind === 'loaded';
   let isAnswered = false;
@@ -86,10 +82,7 @@ function seeRecord(record: Record, count: (name: MarkName) => void): void {
   if (name !== undefined) count(name);
 }
 
-function seeReply(
-  { reply }: Extract<Observation, { kind: 'reply' }>,
-  count: (name: MarkName) => void,
-): void {
+function seeReply({ reply }: Observed<'reply'>, count: (name: MarkName) => void): void {
   if (reply.kind !== 'response') return;
   const { response } = reply;
   if (problemOf(response) === 'badNonce') count('a nonce was refused');

@@ -1,4 +1,4 @@
-// Which command a set of arguments asks for. Invariant: one table; the first match counts.
+// Which command a set of arguments asks for. The first match wins.
 
 import type { Arguments } from './arguments.ts';
 import { runExhaustive } from './exhaustive.ts';
@@ -11,22 +11,11 @@ import { shrinkSeed } from './shrink.ts';
 import { shrinkMutants } from './shrink-mutants.ts';
 import { runSwarm } from './swarm.ts';
 
-interface Row {
-  readonly isAsked: (given: Arguments) => boolean;
-  readonly command: Command;
-}
-
-const COMMANDS: readonly Row[] = [
-  { isAsked: ({ flags }) => flags.has('exhaustive'), command: runExhaustive },
-  { isAsked: ({ flags }) => flags.has('mutants') && flags.has('shrink'), command: shrinkMutants },
-  { isAsked: ({ flags }) => flags.has('mutants'), command: runMutants },
-  { isAsked: ({ values }) => values.capsule !== undefined, command: runCapsule },
-  { isAsked: ({ values }) => values.seeds !== undefined, command: runSwarm },
-  { isAsked: ({ values }) => values.replay !== undefined, command: replay },
-  { isAsked: ({ flags }) => flags.has('shrink'), command: shrinkSeed },
-  { isAsked: () => true, command: runOne },
-];
-
-export function commandFor(given: Arguments): Command {
-  return COMMANDS.find(({ isAsked }) => isAsked(given))!.command;
+export function commandFor({ flags, values }: Arguments): Command {
+  if (flags.has('exhaustive')) return runExhaustive;
+  if (flags.has('mutants')) return flags.has('shrink') ? shrinkMutants : runMutants;
+  if (values.capsule !== undefined) return runCapsule;
+  if (values.seeds !== undefined) return runSwarm;
+  if (values.replay !== undefined) return replay;
+  return flags.has('shrink') ? shrinkSeed : runOne;
 }

@@ -22,7 +22,7 @@ import {
   toHex,
   toUtf8,
 } from '../../core/lib/bytes.ts';
-import { bad, type Reading } from '../../core/lib/json.ts';
+import { bad, isJsonObject, parseJson, type Reading } from '../../core/lib/json.ts';
 import { digestOf, keyedDigest } from './hash.ts';
 
 /** A key pair of a client. */
@@ -193,13 +193,8 @@ function issue(request: IssueRequest, validityMs: number): IssueResult {
 }
 
 function readPlain(der: Uint8Array, member: string): Reading<unknown> {
-  try {
-    const value: unknown = JSON.parse(fromUtf8(der) ?? '');
-    if (typeof value === 'object' && value !== null && member in value) return { ok: true, value };
-  } catch {
-    // Falls through to the refusal.
-  }
-  return bad('this cannot be read');
+  const value = parseJson(fromUtf8(der) ?? '');
+  return isJsonObject(value) && member in value ? { ok: true, value } : bad('this cannot be read');
 }
 
 function stretch(tag: Uint8Array, length: number): Uint8Array {

@@ -12,9 +12,8 @@ import { StoreError } from '../store.ts';
 import {
   explain,
   foreignTables,
-  goneTables,
   lockedBy,
-  newerThan,
+  pendingMigrations,
   type TlsSettings,
   tlsOptions,
   unfit,
@@ -111,20 +110,17 @@ export async function prepareMariadb(
 export async function migrateMariadb(
   connection: Connection,
   server: DatabaseServer,
-  { mustExist }: ServerOptions = {},
+  options: ServerOptions = {},
   migrations: readonly Migration[] = MIGRATIONS,
 ): Promise<void> {
   const current = await versionOf(connection, server);
-  const newest = migrations.at(-1)?.version ?? 0;
-  if (current > newest) throw newerThan(server, current, newest);
-  if (current === 0 && mustExist) throw goneTables(server);
-  if (current === newest) return;
+  const pending = pendingMigrations(server, current, options, migrations);
+  if (pending.length === 0) return;
   await connection.query(`SET max_statement_time = ${MIGRATION_MS / 1000}`);
   await connection.query(`CREATE TABLE IF NOT EXISTS migrations (
     version INTEGER PRIMARY KEY, title TEXT NOT NULL, applied TIMESTAMP NOT NULL DEFAULT NOW()
   ) ENGINE = InnoDB CHARACTER SET utf8mb4 COMMENT = '${SCHEMA_MARK}'`);
-  for (const { version, title, mariadb } of migrations) {
-    if (version <= current) continue;
+  for (const { version, title, mariadb } of pending) {
     for (const step of mariadb) await connection.query(step);
     await connection.query('INSERT INTO migrations (version, title) VALUES (?, ?)', [
       version,

@@ -7,7 +7,7 @@ import pg from 'pg';
 import type { DatabaseServer } from '../../config/setting/database-url.ts';
 import { StoreError } from '../store.ts';
 import { lockPostgres } from './postgres-lock.ts';
-import { explain, foreignTables, goneTables, newerThan, tlsOptions, unfit } from './remedies.ts';
+import { explain, foreignTables, pendingMigrations, tlsOptions, unfit } from './remedies.ts';
 import { MIGRATIONS, type Migration, RELATION_NAMES, SCHEMA_MARK } from './schema.ts';
 import {
   CONNECT_MS,
@@ -91,14 +91,12 @@ export async function preparePostgres(
 export async function migratePostgres(
   client: pg.Client,
   server: DatabaseServer,
-  { mustExist }: ServerOptions = {},
+  options: ServerOptions = {},
   migrations: readonly Migration[] = MIGRATIONS,
 ): Promise<void> {
   const current = await versionOf(client, server);
-  const newest = migrations.at(-1)?.version ?? 0;
-  if (current > newest) throw newerThan(server, current, newest);
-  if (current === 0 && mustExist) throw goneTables(server);
-  if (current === newest) return;
+  const pending = pendingMigrations(server, current, options, migrations);
+  if (pending.length === 0) return;
   await client.query(`BEGIN; SET LOCAL statement_timeout = ${MIGRATION_MS}`);
   try {
     if (current === 0) {
@@ -107,8 +105,7 @@ export async function migratePostgres(
       );
       await client.query(`COMMENT ON TABLE migrations IS '${SCHEMA_MARK}'`);
     }
-    for (const { version, title, postgres } of migrations) {
-      if (version <= current) continue;
+    for (const { version, title, postgres } of pending) {
       for (const step of postgres) await client.query(step);
       await client.query('INSERT INTO migrations (version, title) VALUES ($1, $2)', [
         version,

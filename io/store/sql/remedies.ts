@@ -13,7 +13,8 @@ import { readCertificates, readPrivateKey } from '../../files/credentials.ts';
 import { FileError } from '../../files/operator-file.ts';
 import { systemRoots } from '../../files/system-roots.ts';
 import { StoreError } from '../store.ts';
-import { ConnectionLost, ServerAway } from './session.ts';
+import type { Migration } from './schema.ts';
+import { ConnectionLost, ServerAway, type ServerOptions } from './session.ts';
 
 /** Codes of Node's sockets and TLS, the same for every database. */
 const REMEDIES: { readonly [code: string]: string } = {
@@ -71,22 +72,29 @@ export function lockedBy(server: DatabaseServer, holder: string): StoreError {
   return new StoreError('locked', `${labelOf(server)} (${holder}); ${remedy}`);
 }
 
-export function newerThan(server: DatabaseServer, found: number, known: number): StoreError {
-  const remedy = 'run the newer version, or restore a backup from before the upgrade';
-  const detail =
-    `${labelOf(server)} has schema version ${found}, ` +
-    `but this Akamu supports up to ${known}; ${remedy}`;
-  return new StoreError('newer', detail);
+/** The migrations that a schema at version `current` still needs. Throws if it cannot be used. */
+export function pendingMigrations(
+  server: DatabaseServer,
+  current: number,
+  { mustExist }: ServerOptions,
+  migrations: readonly Migration[],
+): readonly Migration[] {
+  const newest = migrations.at(-1)?.version ?? 0;
+  if (current > newest) {
+    const remedy = 'run the newer version, or restore a backup from before the upgrade';
+    const versions = `schema version ${current}, but this Akamu supports up to ${newest}`;
+    throw new StoreError('newer', `${labelOf(server)} has ${versions}; ${remedy}`);
+  }
+  if (current === 0 && mustExist) {
+    throw new StoreError('failed', `${labelOf(server)} is unexpectedly empty`);
+  }
+  return migrations.filter(({ version }) => version > current);
 }
 
 export function foreignTables(server: DatabaseServer, names: readonly string[]): StoreError {
   const remedy = 'give Akamu its own database';
   const detail = `${labelOf(server)} contains ${names.join(', ')} from another program; ${remedy}`;
   return new StoreError('foreign', detail);
-}
-
-export function goneTables(server: DatabaseServer): StoreError {
-  return new StoreError('failed', `${labelOf(server)} is unexpectedly empty`);
 }
 
 /** What Node's TLS is told for a mode; undefined for none. Throws a StoreError for a file of no use. */

@@ -2,6 +2,7 @@
 // statements throughout. Rows and facts arrive and leave as flat lists, cheap to pass a thread.
 // Invariant: after a failed commit every further use throws.
 
+import type { RangeQuery } from '../../../core/contract/effect.ts';
 import type { Selection } from '../../../core/crdt/columns.ts';
 import { type Cell, type FoundRow, ROW_CELLS, staleTerms, TERM_CELLS } from '../row.ts';
 import { type SqliteInfo, StoreError } from '../store.ts';
@@ -19,6 +20,12 @@ export interface PackedBatch {
   readonly revised?: readonly string[];
   readonly forget: readonly string[];
   readonly meta: readonly (string | null)[];
+}
+
+export interface FoundRows {
+  readonly rows: readonly (FoundRow | undefined)[];
+  readonly selections: readonly (readonly FoundRow[])[];
+  readonly ranges: readonly (readonly FoundRow[])[];
 }
 
 // Most upserts change neither owner, name nor expiry. Leaving those columns alone leaves their
@@ -91,6 +98,19 @@ export class SqliteDatabase {
   after(origin: string, seq: number, limit: number): FoundRow[] {
     this.#requireSound();
     return this.#statement(AFTER).all(origin, seq, limit) as FoundRow[];
+  }
+
+  /** Several queries at once. A null selection is one that no row can match. */
+  read(
+    keys: readonly string[],
+    selections: readonly (Selection | null)[],
+    ranges: readonly RangeQuery[],
+  ): FoundRows {
+    return {
+      rows: this.load(keys),
+      selections: selections.map((selection) => (selection ? this.select(selection) : [])),
+      ranges: ranges.map(({ origin, afterSeq, limit }) => this.after(origin, afterSeq, limit)),
+    };
   }
 
   meta(): [key: string, value: string][] {

@@ -2,11 +2,8 @@
 // Invariant: one answer per request, in the order of the requests; so neither carries a number.
 
 import { parentPort, workerData } from 'node:worker_threads';
-import type { RangeQuery } from '../../../core/contract/effect.ts';
-import type { Selection } from '../../../core/crdt/columns.ts';
-import type { FoundRow } from '../row.ts';
 import type { StoreFault } from '../store.ts';
-import { type PackedBatch, SqliteDatabase } from './sqlite-database.ts';
+import { SqliteDatabase } from './sqlite-database.ts';
 import type { SqliteOptions } from './sqlite-open.ts';
 import { explainSqlite } from './sqlite-remedies.ts';
 
@@ -16,22 +13,10 @@ export interface WorkerStart {
   readonly options: SqliteOptions;
 }
 
-export type Request =
-  | readonly ['commit', PackedBatch]
-  | readonly ['load', readonly string[]]
-  | readonly ['select', Selection]
-  | readonly ['after', string, number, number]
-  | readonly ['read', readonly string[], readonly (Selection | null)[], readonly RangeQuery[]]
-  | readonly ['meta']
-  | readonly ['check']
-  | readonly ['close'];
+type Method = 'commit' | 'load' | 'select' | 'after' | 'read' | 'meta' | 'check' | 'close';
 
-/** The answer to a `read`: null among the selections stands for what no row can meet. */
-export interface FoundRows {
-  readonly rows: readonly (FoundRow | undefined)[];
-  readonly selections: readonly (readonly FoundRow[])[];
-  readonly ranges: readonly (readonly FoundRow[])[];
-}
+/** A method of the database, followed by its arguments. */
+export type Request = { [M in Method]: readonly [M, ...Parameters<SqliteDatabase[M]>] }[Method];
 
 /** A request that failed; every other answer is the bare value, null for none. */
 export interface Failure {
@@ -57,44 +42,12 @@ function main(port: NonNullable<typeof parentPort>): void {
   });
 }
 
-function answer(database: SqliteDatabase, request: Request): unknown {
+function answer(database: SqliteDatabase, [method, ...args]: Request): unknown {
   try {
-    return perform(database, request) ?? null;
+    return Reflect.apply(database[method], database, args) ?? null;
   } catch (error) {
     return failureOf(error);
   }
-}
-
-function perform(database: SqliteDatabase, request: Request): unknown {
-  switch (request[0]) {
-    case 'commit':
-      return database.commit(request[1]);
-    case 'load':
-      return database.load(request[1]);
-    case 'select':
-      return database.select(request[1]);
-    case 'after':
-      return database.after(request[1], request[2], request[3]);
-    case 'read':
-      return read(database, request);
-    case 'meta':
-      return database.meta();
-    case 'check':
-      return database.check();
-    case 'close':
-      return database.close();
-  }
-}
-
-function read(
-  database: SqliteDatabase,
-  [, keys, selections, ranges]: Extract<Request, readonly ['read', ...unknown[]]>,
-): FoundRows {
-  return {
-    rows: database.load(keys),
-    selections: selections.map((selection) => (selection ? database.select(selection) : [])),
-    ranges: ranges.map(({ origin, afterSeq, limit }) => database.after(origin, afterSeq, limit)),
-  };
 }
 
 function failureOf(error: unknown): Failure {

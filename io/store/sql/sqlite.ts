@@ -29,9 +29,9 @@ import {
   StoreError,
   type StoreStats,
 } from '../store.ts';
-import type { PackedBatch } from './sqlite-database.ts';
+import type { FoundRows, PackedBatch } from './sqlite-database.ts';
 import type { SqliteOptions } from './sqlite-open.ts';
-import type { Failure, FoundRows, Request, WorkerStart } from './sqlite-worker.ts';
+import type { Failure, Request, WorkerStart } from './sqlite-worker.ts';
 
 export type { SqliteOptions } from './sqlite-open.ts';
 
