@@ -158,18 +158,17 @@ function isForLog(world: Simulation, reason: string): boolean {
 
 function conclude(world: Simulation, recorder: Recorder): void {
   for (const checker of recorder.checkers) {
-    for (const finding of checker.atEnd(world)) recorder.report(checker.name, finding);
+    for (const finding of checker.atEnd?.(world) ?? []) recorder.report(checker.name, finding);
     for (const [name, count] of checker.marks?.() ?? []) recorder.mark(name, count);
   }
 }
 
 function resultOf(world: Simulation, recorder: Recorder): Result {
-  const { violations, hash, checkpoints, events } = recorder;
+  const { violations, hash, events } = recorder;
   return {
     verdict: verdictOf(world, violations),
     violations,
     traceHash: hash.hex(),
-    checkpoints,
     events,
     counts: sortedObject(recorder.counts),
     marks: sortedObject(recorder.marks),

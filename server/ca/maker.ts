@@ -2,6 +2,7 @@
 // Invariant: the certificate file gets its name last, so a CA is there entirely or not. A root that
 // is already there is used.
 
+import { errorCode } from '../../core/lib/errors.ts';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
 import { toPem } from '../../io/files/pem.ts';
 import { type Certificate, signCertificate } from '../x509/certificate.ts';
@@ -30,7 +31,6 @@ import {
   wholeSecond,
 } from './profile.ts';
 import { CRL_LABEL, signRootList } from './root-list.ts';
-import type { LaterFile } from './succession.ts';
 
 /** What comes in through the door: time and randomness. */
 export interface CaDoor {
@@ -43,6 +43,13 @@ export interface CaDoor {
   readonly lineage?: Lineage;
   /** What was signed for this CA since its files were made. */
   readonly later?: readonly LaterFile[];
+}
+
+/** A certificate signed after the CA's files were created, as `CaFile` stores it. */
+export interface LaterFile {
+  readonly atMs: number;
+  readonly pem: string;
+  readonly key?: string;
 }
 
 /** An issuer and the certificates above it, lowest first, as far as they are known. */
@@ -98,7 +105,7 @@ function lock(file: NewFile): boolean {
     writePending(file);
     return true;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
+    if (errorCode(error) === 'EEXIST') return false;
     throw error;
   }
 }

@@ -1,16 +1,17 @@
 // `akamu ca show`: one CA of the running server, with its chain and URLs.
 // Invariant: it only reads. Never here: where the facts come from (server/records/authorities.ts).
 
-import { DAY_MS } from '../../core/lib/time.ts';
+import { counted, DAY_MS } from '../../core/lib/time.ts';
+import { dayOf } from '../../io/printable.ts';
 import type { CaList } from '../admin/authorities.ts';
 import type { CaDetails, ChainCertificate, Endpoint } from '../records/authorities.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
-import { type ExitCode, type OptionValues, textOption, type World } from './command.ts';
-import { dayOf, facts } from './found.ts';
+import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
+import { facts } from './found.ts';
 import { read, show, withConfig } from './server-command.ts';
 
-export function showCa(values: OptionValues, world: World): Promise<ExitCode> {
-  return withConfig('akamu ca show', values, world, async (server) => {
+export function showCa(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu ca show', values, context, async (server) => {
     const { items } = read<CaList>(await askAdmin(server, 'GET', '/admin/ca'), 'items');
     const wanted = textOption(values, 'ca');
     const ca = items.find(({ id }) => wanted === undefined || id === wanted);
@@ -19,7 +20,7 @@ export function showCa(values: OptionValues, world: World): Promise<ExitCode> {
       const fix = ids === '' ? 'ask an administrator for access to one' : `choose one of: ${ids}`;
       throw new AdminFailure(`no such CA; ${fix}`);
     }
-    show(values, world, ca, (shown) => caText(shown, Date.now()));
+    show(values, context, ca, (shown) => caText(shown, Date.now()));
   });
 }
 
@@ -49,8 +50,7 @@ function caText(ca: CaDetails, nowMs: number): string {
 /** Such as `2027-01-31 (in 36 days)`. */
 export function expiryText(ms: number, nowMs: number): string {
   const days = Math.floor((ms - nowMs) / DAY_MS);
-  const long =
-    days < 730 ? `${days} day${days === 1 ? '' : 's'}` : `${Math.round(days / 365.25)} years`;
+  const long = days < 730 ? counted(days, 'day') : `${Math.round(days / 365.25)} years`;
   const left = `in ${days === 0 ? 'less than a day' : long}`;
   return `${dayOf(ms)} (${ms <= nowMs ? 'expired' : left})`;
 }

@@ -6,9 +6,8 @@
 // Excuses: the last call to a node that was removed, whose answer comes in and is thrown away; with it
 // requests may go on that have waited for it, and write events of their own.
 
-import type { Checker, Finding } from '../check/checker.ts';
+import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { nodeStory, originOf } from '../check/explanation.ts';
-import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'nobody listens to a node that is not a member';
@@ -30,12 +29,11 @@ export function members(): Checker {
       }
       return finding;
     },
-    atEnd: () => [],
   };
 }
 
 function judge(
-  { node, input, effects }: Extract<Observation, { kind: 'step' }>,
+  { node, input, effects }: Observed<'step'>,
   recorded: ReadonlySet<string>,
   world: WorldView,
 ): Finding | undefined {
