@@ -2,9 +2,9 @@
 // other. Invariant: nothing happens but through its queue. Never here: what a plan contains
 // (plan/plan.ts), how long a run goes on (run.ts), which faults do what (faults.ts).
 
-import type { Effect } from '../core/contract/effect.ts';
 import type { Command, WebRequest } from '../core/contract/input.ts';
 import { type KeyedHash, keyedHash } from '../core/crdt/digest.ts';
+import type { CrlOrder } from '../core/host/ports.ts';
 import { assert } from '../core/lib/assert.ts';
 import { MS, NodeClock, SECOND } from './lib/clock.ts';
 import type { SimCrypto } from './lib/crypto.ts';
@@ -220,9 +220,10 @@ export class Simulation implements World, Environment {
     return internet;
   }
 
-  buildCrl({ disk }: Machine, effect: Extract<Effect, { kind: 'build-crl' }>): Uint8Array {
+  buildCrl(node: number, order: CrlOrder): Uint8Array {
+    const { disk } = this.nodes[node]!;
     const found = disk.select({ kind: 'certificate', state: 'revoked', limit: 100_000 });
-    return this.crypto.buildCrl({ ...effect, revoked: found.map(({ id }) => id) });
+    return this.crypto.buildCrl({ ...order, revoked: found.map(({ id }) => id) });
   }
 
   broken(node: number, occasion: string, error: unknown): void {

@@ -127,7 +127,7 @@ test('votes that are not beside the key are told to nobody, and everything else 
   });
   const told: unknown[] = [];
   const ask = (): void => {
-    void driver.pollAsked('other', 'question').then(
+    void driver.serve({ kind: 'poll-asked', from: 'other', question: 'question' }).then(
       (answer) => told.push(answer),
       () => {},
     );
@@ -150,6 +150,18 @@ test('votes that are not beside the key are told to nobody, and everything else 
   assert.equal(told, ['own', 'votes']);
   assert.equal([...asked].sort(), ['pause', 'signature', 'votes']);
   await driver.close();
+});
+
+test('close waits for the commit in flight, and then turns requests away', async () => {
+  const { driver, written } = driverOf(({ kind }) => (kind === 'boot' ? [WRITE] : []));
+  const seen: unknown[] = [];
+  const closed = driver.close().then(() => seen.push('closed'));
+  await turn();
+  assert.equal(seen, []);
+  written();
+  await closed;
+  driver.request(WEB, (response) => seen.push(response));
+  assert.equal(seen, ['closed', undefined]);
 });
 
 test.run();

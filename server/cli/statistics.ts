@@ -1,28 +1,29 @@
 // `akamu stats` and `akamu config show`: how the CA of the running server stands, and by what it goes.
 // Invariant: no secret is printed. Never here: counting (server/records/statistics.ts).
 
+import { counted } from '../../core/lib/time.ts';
+import { dayOf } from '../../io/printable.ts';
 import type { Statistics } from '../records/statistics.ts';
 import { askAdmin } from './admin-client.ts';
-import type { ExitCode, OptionValues, World } from './command.ts';
-import { dayOf } from './found.ts';
+import type { Context, ExitCode, OptionValues } from './command.ts';
 import { columns } from './layout.ts';
 import { read, show, withConfig } from './server-command.ts';
 
 const BAR = 30;
 
-export function showStatistics(values: OptionValues, world: World): Promise<ExitCode> {
-  return withConfig('akamu stats', values, world, async (server) => {
+export function showStatistics(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu stats', values, context, async (server) => {
     const answer = await askAdmin(server, 'GET', '/admin/stats');
-    show(values, world, read<Statistics>(answer, 'weeks'), statisticsPage);
+    show(values, context, read<Statistics>(answer, 'weeks'), statisticsPage);
   });
 }
 
-export function showConfig(values: OptionValues, world: World): Promise<ExitCode> {
-  return withConfig('akamu config show', values, world, async (server) => {
+export function showConfig(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withConfig('akamu config show', values, context, async (server) => {
     const answer = await askAdmin(server, 'GET', '/admin/config');
     const { config } = read<{ config: object }>(answer, 'config');
     const { stringify } = await import('smol-toml');
-    show(values, world, config, (settings) => `${stringify(withoutNulls(settings))}`);
+    show(values, context, config, (settings) => `${stringify(withoutNulls(settings))}`);
   });
 }
 
@@ -48,10 +49,6 @@ export function statisticsPage(statistics: Statistics): string {
     ...columns([['PERIOD', 'ISSUED', 'FAILED'], ...flow]),
     ...(why.length === 0 ? [] : ['', ...columns([['FAILED', 'REASON (LAST 30 DAYS)'], ...why])]),
   ].join('\n')}\n`;
-}
-
-function counted(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? '' : 's'}`;
 }
 
 /** TOML has none. */
