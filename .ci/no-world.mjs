@@ -69,7 +69,7 @@ const NONE = [
       'core/crdt/hlc.ts',
       'core/crdt/lattice.ts',
       'core/object/audit-page.ts isAuditPage',
-      'core/object/contents.ts',
+      'core/object/kinds.ts',
       'core/object/operator.ts',
       'core/object/genuine-certificate.ts',
       'core/gossip/descriptor.ts',
@@ -99,7 +99,7 @@ const NONE = [
     of: [
       'core/acme/account.ts listOrders pageLength',
       'core/acme/authorization.ts isReusable findCovers',
-      'core/acme/jobs.ts learnKeys doChore',
+      'core/acme/module.ts learnKeys doChore',
       'core/acme/external-account.ts publishKeys',
       'core/lease/leases.ts observe lapsed',
       'core/cluster/rotation.ts named',
@@ -248,7 +248,7 @@ const NONE = [
   },
   {
     why: 'Work without a lease, which a node began before it had a cluster; in worlds it has one always or never: core/cluster/ownership.test.ts.',
-    of: ['core/acme/jobs.ts takeOver'],
+    of: ['core/acme/module.ts takeOver'],
     text: /^\?\? null,$/,
   },
   {
@@ -258,7 +258,7 @@ const NONE = [
   },
   {
     why: 'A row that is lost under a running process; in worlds disks lose rows between two processes: core/gossip/lost-records.test.ts.',
-    of: ['core/gossip/session.ts pushOf', 'core/cluster/leave.ts giveBack'],
+    of: ['core/gossip/session.ts pushOf', 'core/shutdown.ts giveBack'],
     text: /^return (null|false);$/,
   },
   {

@@ -2,7 +2,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { IssueRequest } from './contract/issuance.ts';
 import type { Record } from './crdt/record.ts';
-import { SCHEMA } from './crdt/schema.ts';
+import { SCHEMA } from './modules.ts';
 import { Client, type JsonBody, path, type Reply, read } from './testing/client.ts';
 import { type Draw, generator, pick } from './testing/mutation.ts';
 import { encodeCsr, plainIssue, Rig } from './testing/rig.ts';

@@ -5,7 +5,7 @@
 // Never here: deciding what is worth saying, and secrets: callers redact them first.
 
 import { fstatSync } from 'node:fs';
-import type { LogLevel } from '../core/contract/event.ts';
+import type { LogLevel } from '../core/lib/log.ts';
 import { plainJson } from './printable.ts';
 
 export const LOG_LEVELS = ['error', 'warn', 'info', 'debug'] as const;

@@ -3,11 +3,12 @@
 // Invariant: keyed functions answer what was recorded, in the order of the calls, so a replay needs
 // no key; all other functions are the production's own.
 
+import type { NodeOptions } from '../core/contract/akamu.ts';
 import type { Effect } from '../core/contract/effect.ts';
-import type { Input } from '../core/contract/input.ts';
 import type { Primitives } from '../core/contract/primitives.ts';
 import type { Now } from '../core/lib/time.ts';
-import { Node, type NodeOptions } from '../core/node.ts';
+import type { Input } from '../core/modules.ts';
+import { Node } from '../core/node.ts';
 
 /** A step of the recording; without an end when the process died in it or was cut off. */
 export interface CapsuleStep {

@@ -2,10 +2,11 @@
 // other. Invariant: nothing happens but through its queue. Never here: what a plan contains
 // (plan/plan.ts), how long a run goes on (run.ts), which faults do what (faults.ts).
 
-import type { Command, WebRequest } from '../core/contract/input.ts';
+import type { WebRequest } from '../core/contract/input.ts';
 import { type KeyedHash, keyedHash } from '../core/crdt/digest.ts';
 import type { CrlOrder } from '../core/host/ports.ts';
 import { assert } from '../core/lib/assert.ts';
+import type { Command } from '../core/modules.ts';
 import { MS, NodeClock, SECOND } from './lib/clock.ts';
 import type { SimCrypto } from './lib/crypto.ts';
 import { Draws, stream } from './lib/prng.ts';

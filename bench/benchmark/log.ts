@@ -17,6 +17,7 @@ import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
 import { issuerOf } from '../../core/gossip/descriptor.ts';
 import { inclusionProof } from '../../core/issuance-log/proof.ts';
 import type { LogStatus } from '../../core/issuance-log/status.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import { Node } from '../../core/node.ts';
 import { POLICY, PRIMITIVES } from '../../core/testing/rig.ts';
 import { Driver } from '../../io/driver/driver.ts';
@@ -92,7 +93,7 @@ async function read(file: string, count: number, say: (line: string) => void): P
   const fail = (error: unknown): void => {
     failure = error;
   };
-  const first = { ...emptyReplica(ORIGIN, 'bench'), seq: count };
+  const first = { ...emptyReplica(SCHEMA, ORIGIN, 'bench'), seq: count };
   await store.commit({ records: [], forget: [], meta: changedMetadata(undefined, first) });
   const driver = start(store, first, fail);
   const reader = new LogReader(store, LOG);
@@ -125,7 +126,7 @@ async function read(file: string, count: number, say: (line: string) => void): P
   const tileUs = await meanUs((at) => reader.tile(0, (at * 7_919) % Math.floor(entries / 256)));
   const heapBytes = restingHeap();
   await driver.close();
-  const replica = replicaFrom(await store.meta(), 'again') as ReplicaState;
+  const replica = replicaFrom(SCHEMA, await store.meta(), 'again') as ReplicaState;
   const startUs = await cpuUsOf(async () => {
     const again = start(store, replica, fail);
     while (failure === undefined && (await isCounting(again)));

@@ -6,6 +6,7 @@
 import type { KeyedHash } from '../../core/crdt/digest.ts';
 import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
 import type { Record } from '../../core/crdt/record.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import { recordOf, rowOf, termRowsOf } from '../../io/store/row.ts';
 import { connectSqlite, type SqliteConnection } from '../../io/store/sql/sqlite-driver.ts';
 import { type Models, populate } from './population.ts';
@@ -30,7 +31,7 @@ export function fillDatabase({ file, count, seed, hash, isRevoked = false }: Fil
     const facts = new Map(
       database.prepare('SELECT key, value FROM meta').all() as [string, string][],
     );
-    const before = replicaFrom(facts, 'fill');
+    const before = replicaFrom(SCHEMA, facts, 'fill');
     if (before === undefined || 'broken' in before) throw new Error(`${file} holds no replica`);
     const indexes = database
       .prepare("SELECT name, sql FROM sqlite_schema WHERE type = 'index' AND sql IS NOT NULL")

@@ -15,11 +15,11 @@ import {
   reincarnate,
   vectorOf,
 } from '../../core/crdt/replica.ts';
-import { DELETABLE } from '../../core/crdt/schema.ts';
 import { serve } from '../../core/crdt/serve.ts';
 import { coversAll } from '../../core/crdt/version-vector.ts';
 import type { View } from '../../core/crdt/view.ts';
 import type { Json } from '../../core/lib/json.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import type { Channel } from '../../io/channel/channel.ts';
 import { openChannel } from '../../io/channel/open-channel.ts';
 import { makeNodeKeys } from '../../io/identity/node-keys.ts';
@@ -49,7 +49,7 @@ export class GossipReplica {
   private constructor(database: SqliteDatabase, name: string, secret: Uint8Array, hash: KeyedHash) {
     this.#hash = hash;
     this.#database = database;
-    const state = replicaFrom(new Map(this.#database.meta()), name);
+    const state = replicaFrom(SCHEMA, new Map(this.#database.meta()), name);
     if (state === undefined || 'broken' in state)
       throw new Error(`the database of ${name} holds no replica`);
     const keys = makeNodeKeys(`http://${name}.test`, Date.now());
@@ -141,7 +141,7 @@ export class GossipReplica {
   }
 
   #take(peer: GossipReplica, json: Json): void {
-    const page = decodeDelta(json);
+    const page = decodeDelta(SCHEMA, json);
     if (page === undefined) throw new Error('the page cannot be read');
     const receipt = receive(this.#state, this.#view, this.#hash, peer.channel.node, page, 0);
     if (receipt.agrees === false) throw new Error('the replicas have diverged');
@@ -173,10 +173,12 @@ export class GossipReplica {
           return database.after(origin, afterSeq, most).map((row) => recordOf(...row));
         }),
       deletables: (after, limit) =>
-        DELETABLE.flatMap((kind) => {
-          const afterId = after?.kind === kind ? { afterId: after.id } : {};
-          return database.select({ kind, ...afterId, limit }).map((row) => recordOf(...row));
-        }).slice(0, limit),
+        SCHEMA.deletable
+          .flatMap((kind) => {
+            const afterId = after?.kind === kind ? { afterId: after.id } : {};
+            return database.select({ kind, ...afterId, limit }).map((row) => recordOf(...row));
+          })
+          .slice(0, limit),
     };
   }
 }

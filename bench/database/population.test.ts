@@ -10,8 +10,8 @@ import * as assert from 'uvu/assert';
 import { advance, digestFrom, EMPTY_DIGEST, keyedHash } from '../../core/crdt/digest.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { emptyReplica } from '../../core/crdt/replica.ts';
-import { refuseRecord } from '../../core/crdt/schema.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import { openCa } from '../../server/ca/ca.ts';
 import { makeCsr } from '../rig/csr.ts';
@@ -46,15 +46,20 @@ test('there are as many records as asked for, each with a key and a dot of its o
 
 test('every record is one that a peer would take', () => {
   const refused = recordsOf(1_000, 1).filter(({ kind, id, fields }) =>
-    refuseRecord(kind, id, fields),
+    SCHEMA.malformed(kind, id, fields),
   );
   assert.equal(refused, []);
 });
 
 test('the digest is that of the records', () => {
-  const last = [...populate(options(1_000, 1), emptyReplica(`${NODE}.1`, 'boot'), HASH)].at(-1)!;
+  const last = [...populate(options(1_000, 1), emptyReplica(SCHEMA, `${NODE}.1`, 'boot'), HASH)].at(
+    -1,
+  )!;
   const steps = recordsOf(1_000, 1).map((after) => ({ before: undefined, after }));
-  assert.is(digestFrom(last.state.digest, 0), digestFrom(advance(EMPTY_DIGEST, HASH, steps), 0));
+  assert.is(
+    digestFrom(last.state.digest, 0),
+    digestFrom(advance(SCHEMA, EMPTY_DIGEST, HASH, steps), 0),
+  );
 });
 
 test('certificates are whole, for the name of their order, and refer to each other', () => {
@@ -82,7 +87,7 @@ test('a model whose serial number began with a zero byte makes whole certificate
 });
 
 function recordsOf(count: number, seed: number, models = MODELS): readonly Record[] {
-  const start = emptyReplica(`${NODE}.1`, 'boot');
+  const start = emptyReplica(SCHEMA, `${NODE}.1`, 'boot');
   const batches = populate({ ...options(count, seed), models }, start, HASH);
   return [...batches].flatMap(({ records }) => records);
 }

@@ -3,12 +3,13 @@
 // Invariant: one key belongs to at most one account, also after a key change, of which a node may
 // not have heard: so it asks the members before it binds a key. Who is cut off binds it even so.
 
+import type { Transaction } from '../contract/akamu.ts';
 import type { Actor } from '../contract/event.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Policy } from '../contract/policy.ts';
 import type { Primitives } from '../contract/primitives.ts';
 import { first, last, valueOf } from '../crdt/lattice.ts';
-import type { RecordKey } from '../crdt/record.ts';
+import type { Draft, RecordKey } from '../crdt/record.ts';
 import { toBase64Url } from '../lib/bytes.ts';
 import type { JsonObject } from '../lib/json.ts';
 import { audit } from '../object/audit-trail.ts';
@@ -21,7 +22,6 @@ import {
   registerMember,
   storedStatus,
 } from '../object/records.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { optionalBoolean, optionalMember } from '../web/member.ts';
 import { problem, STALE } from '../web/problem.ts';

@@ -6,7 +6,7 @@
 // Invariant: the pauses of one challenge never add up to `validationRetryMs`.
 
 import type { Last } from '../crdt/lattice.ts';
-import type { Draft } from '../runtime/transaction.ts';
+import type { Draft } from '../crdt/record.ts';
 
 /** From the end of the first attempt to the second. */
 const FIRST_PAUSE_MS = 500;

@@ -4,11 +4,13 @@
 // Invariant: a certificate that names a device has the key that was attested for its order. Never
 // here: formats of attestations (io/validate/device-attest-01.ts).
 
+import type { Transaction } from '../contract/akamu.ts';
 import { type DeviceName, isDevice, partsOf } from '../contract/device.ts';
 import { type IdentifierReading, identifierKey } from '../contract/identifier.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Policy } from '../contract/policy.ts';
 import { first, last } from '../crdt/lattice.ts';
+import type { Draft } from '../crdt/record.ts';
 import { fromBase64Url } from '../lib/bytes.ts';
 import { audit } from '../object/audit-trail.ts';
 import {
@@ -19,7 +21,6 @@ import {
   orderSpec,
   registerMember,
 } from '../object/records.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { stringMember } from '../web/member.ts';
 import { errorObject, problem } from '../web/problem.ts';
 import type { Call } from './request.ts';

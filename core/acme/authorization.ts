@@ -2,6 +2,7 @@
 // deactivation (§7.5.2), and how one looks to its account.
 // Invariant: an authorization's identifier carries no `*.`; `wildcard` says it.
 
+import type { Transaction } from '../contract/akamu.ts';
 import { isDevice } from '../contract/device.ts';
 import { type Identifier, isWildcard } from '../contract/identifier.ts';
 import { LIMITS } from '../contract/limits.ts';
@@ -14,8 +15,10 @@ import {
 } from '../contract/validation.ts';
 import type { Selection } from '../crdt/columns.ts';
 import { first, valueOf } from '../crdt/lattice.ts';
+import type { Draft } from '../crdt/record.ts';
 import type { JsonObject } from '../lib/json.ts';
 import { formatTime } from '../lib/time.ts';
+import { newObjectId } from '../object/creator.ts';
 import {
   type AuthorizationSpec,
   activeChallenge,
@@ -27,7 +30,6 @@ import {
   nameKey,
   registerMember,
 } from '../object/records.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { answer, type Outcome, waitFor } from '../web/answer.ts';
 import { stringMember } from '../web/member.ts';
 import { problem } from '../web/problem.ts';
@@ -37,6 +39,7 @@ import { askByMail } from './mail-reply.ts';
 import { recordMembers } from './persistent-record.ts';
 import type { Call } from './request.ts';
 import { requireRoom, requireRoomForMail } from './rules.ts';
+import { reusableOf } from './state.ts';
 import { type Cover, coversOf, domainKey, wantsSubdomains } from './subdomain.ts';
 
 /** POST new-authz (§7.4.1). */
@@ -92,7 +95,7 @@ export function updateAuthorization({ tx, policy, signed, ids }: Call): Outcome 
  * undefined where it has none. Whatever is not warm is asked of the database together, not name by name.
  */
 export function reusableAuthorizations(
-  { tx, policy, reusable }: Call,
+  { tx, policy }: Call,
   account: string,
   identifiers: readonly Identifier[],
   lastsMs = 0,
@@ -101,17 +104,18 @@ export function reusableAuthorizations(
   const perName = identifiers.map((name) => covers ?? coversOf(policy, name));
   // Most names of an order are in the same domains.
   const all = [...new Map(perName.flat().map((cover) => [cover.key, cover])).values()];
-  const found = findCovers({ tx, policy, reusable }, account, all, tx.now.wallMs + lastsMs);
+  const found = findCovers({ tx, policy }, account, all, tx.now.wallMs + lastsMs);
   const byKey = new Map(all.map(({ key }, index) => [key, found[index]]));
   return perName.map((own) => own.map(({ key }) => byKey.get(key)).find((id) => id !== undefined));
 }
 
 function findCovers(
-  { tx, policy, reusable }: Pick<Call, 'tx' | 'policy' | 'reusable'>,
+  { tx, policy }: Pick<Call, 'tx' | 'policy'>,
   account: string,
   covers: readonly Cover[],
   untilMs: number,
 ): readonly (string | undefined)[] {
+  const reusable = reusableOf(tx.node);
   const known = covers.map(({ key }) => reusable.find(account, key));
   authorizationsOf(
     tx,
@@ -156,7 +160,7 @@ export function createAuthorization(
   /** Who asks for it alone, before any order (§7.4.1). */
   asker?: Call['web'],
 ): string {
-  const id = tx.newObjectId();
+  const id = newObjectId(tx);
   const wildcard = isWildcard(identifier);
   const value = wildcard ? identifier.value.slice(2) : identifier.value;
   const made = {
@@ -267,7 +271,7 @@ function validSelection(tx: Transaction, account: string, value: string): Select
     owner: account,
     name: value,
     state: 'valid',
-    expiresAfterMs: tx.memory.firstRunMs,
+    expiresAfterMs: tx.startedMs,
     limit: LIMITS.reuseCandidates,
   };
 }

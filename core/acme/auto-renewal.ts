@@ -2,14 +2,15 @@
 // directory offers, what an order asks for and shows. Invariant: what is accepted can be kept up by the
 // CA as it is. Never here: the certificates (star-certificate.ts), their periods (core/object).
 
+import type { Transaction } from '../contract/akamu.ts';
 import type { CaPolicy, Policy } from '../contract/policy.ts';
 import { MTC_PROFILE } from '../contract/profile.ts';
 import { first } from '../crdt/lattice.ts';
+import type { Draft } from '../crdt/record.ts';
 import type { Json, JsonObject } from '../lib/json.ts';
 import { CLOCK_GRACE_MS, formatTime, lasting } from '../lib/time.ts';
 import { type AutoRenewal, overlapMs } from '../object/auto-renewal.ts';
 import { certificateSpec, orderSpec, storedStatus } from '../object/records.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { optionalBoolean, optionalMember, optionalTime } from '../web/member.ts';
 import { type Problem, problem } from '../web/problem.ts';
 

@@ -3,13 +3,14 @@
 // order that uses the authorization again, weeks can pass and another CA can have become the default.
 // Invariant: no name is certified by a CA that its records did not allow within LIMITS.caaFreshMs.
 
+import type { Transaction } from '../contract/akamu.ts';
 import { identifierKey, isWildcard } from '../contract/identifier.ts';
 import { LIMITS } from '../contract/limits.ts';
 import { caById, type Policy } from '../contract/policy.ts';
 import { ATTEMPTED_TYPES, type AttemptedType, type CaaQuestion } from '../contract/validation.ts';
+import type { Draft } from '../crdt/record.ts';
 import type { Json } from '../lib/json.ts';
 import { authorizationsOf, caOf, nameKey, orderSpec, registerMember } from '../object/records.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { accountUrl } from './account-url.ts';
 
 /** What has to be asked before this order's certificate is signed; nothing when all is fresh. */

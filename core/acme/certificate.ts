@@ -1,17 +1,17 @@
 // Certificates: download (RFC 8555 §7.4.2) and revocation (§7.6, RFC 5280 §5.3.1).
 // Invariant: revoking is a rung of a ladder; nothing takes it back.
 
-import { SERVER } from '../ca/own-certificate.ts';
+import type { Transaction } from '../contract/akamu.ts';
 import type { Actor } from '../contract/event.ts';
 import { issuingCa, type Policy } from '../contract/policy.ts';
 import { first } from '../crdt/lattice.ts';
+import type { Draft } from '../crdt/record.ts';
 import { toBase64 } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
 import { audit } from '../object/audit-trail.ts';
 import { certificatePath } from '../object/creator.ts';
-import { certificateSpec, issuedCertificate, storedStatus } from '../object/records.ts';
+import { certificateSpec, issuedCertificate, SERVER, storedStatus } from '../object/records.ts';
 import { isRevocationReason, REVOCATION_REASONS, reasonName } from '../object/revocation-reason.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { derMember, optionalMember, stringMember } from '../web/member.ts';
 import { problem, STALE } from '../web/problem.ts';

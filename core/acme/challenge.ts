@@ -2,7 +2,8 @@
 // decides the authorization. Invariant: only a POST with an object starts a validation; looking
 // (POST-as-GET) never does.
 
-import type { Input } from '../contract/input.ts';
+import type { Transaction } from '../contract/akamu.ts';
+import type { InputOf } from '../contract/input.ts';
 import { issuingCa, type Policy } from '../contract/policy.ts';
 import {
   type ChallengeType,
@@ -11,6 +12,7 @@ import {
   type ValidationRequest,
 } from '../contract/validation.ts';
 import { first, last } from '../crdt/lattice.ts';
+import type { Draft } from '../crdt/record.ts';
 import {
   accountKey,
   activeChallenge,
@@ -19,19 +21,18 @@ import {
   challengeStatus,
   isMailing,
 } from '../object/records.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
+import { claimed, holdsLease, isLeasedElsewhere, renewed } from '../runtime/leases.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { errorObject, problem } from '../web/problem.ts';
 import { accountUrl } from './account-url.ts';
 import { failuresOf, pauseMs, pausesMs, retryAfterSecs } from './attempts.ts';
 import { takeAttestation } from './attestation.ts';
 import { authorizationUrl, challengeBody, ownAuthorization } from './authorization.ts';
-import type { Held } from './held.ts';
 import { mailRequest } from './mail-reply.ts';
 import { chosenDomain, judged, requireSameDomain, wantedRecord } from './persistent-record.ts';
 import type { Call } from './request.ts';
 
-type Validated = Extract<Input, { readonly kind: 'validated' }>;
+type Validated = InputOf<'validated'>;
 
 /** POST chall/{authz}/{type}. */
 export function respondToChallenge(call: Call): Outcome {
@@ -58,13 +59,13 @@ export function respondToChallenge(call: Call): Outcome {
  */
 export function concludeValidation(
   tx: Transaction,
-  { policy, leases }: Pick<Held, 'policy' | 'leases'>,
   { authorization: id, attempt, result: found }: Validated,
 ): void {
+  const { policy } = tx;
   const { type } = attempt;
   const authorization = tx.get('authorization', id);
   if (authorization === undefined || !isUnderWay(authorization, type)) return;
-  if (leases?.isHeld(authorization, tx.now.monoMs) === false) {
+  if (!holdsLease(tx, authorization)) {
     tx.mark('a result came after its lease');
     return;
   }
@@ -105,7 +106,7 @@ export function concludeValidation(
     return;
   }
   // The lease begins anew, or others would take over what this node is patient with.
-  tx.put('authorization', id, { error, ...leases?.continued(authorization, at) });
+  tx.put('authorization', id, { error, ...renewed(tx, authorization, at) });
   tx.emit({ kind: 'validate', authorization: id, request: { ...attempt, afterMs } });
   tx.log('debug', 'acme', 'validation failed; retrying', why);
 }
@@ -140,10 +141,10 @@ export function validateAgain(tx: Transaction, policy: Policy, authorization: Dr
 }
 
 function start(call: Call, authorization: Draft, account: Draft, type: OfferedType): void {
-  const { tx, policy, leases, signed } = call;
+  const { tx, policy, signed } = call;
   const status = authorizationStatus(authorization, tx.now.wallMs);
   const isAsked = challengeStatus(authorization, type) !== 'pending';
-  if (isAsked && isUnderWay(authorization, type) && leases?.isForeign(authorization)) {
+  if (isAsked && isUnderWay(authorization, type) && isLeasedElsewhere(tx, authorization)) {
     tx.mark('a lease was refused to a retry');
   }
   const isPersistent = type === 'dns-persist-01';
@@ -169,7 +170,7 @@ function start(call: Call, authorization: Draft, account: Draft, type: OfferedTy
   if (!policy.challengeTypes.includes(type)) {
     throw problem('unauthorized', `this CA no longer accepts ${type}; create a new order`);
   }
-  const owner = leases?.claimed(authorization, tx.timestamp());
+  const owner = claimed(tx, authorization);
   tx.put('authorization', authorization.id, {
     [type]: 'processing',
     ...(above !== undefined && { above: first(tx.timestamp(), above) }),

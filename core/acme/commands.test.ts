@@ -1,8 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Command } from '../contract/input.ts';
 import { LIMITS } from '../contract/limits.ts';
 import { toBase64Url } from '../lib/bytes.ts';
+import type { Command } from '../modules.ts';
 import { Client, derOf, type Reply, read, serialIn } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { accepted, refused } from '../testing/expect.ts';

@@ -4,12 +4,12 @@
 // that keep their key when they renew would otherwise be back with it the next day.
 // Invariant: a key that is here stays here.
 
+import type { Transaction } from '../contract/akamu.ts';
 import { first } from '../crdt/lattice.ts';
-import type { RecordKey } from '../crdt/record.ts';
+import type { Draft, RecordKey } from '../crdt/record.ts';
 import type { Json } from '../lib/json.ts';
 import { certificateSpec, registerMember } from '../object/records.ts';
 import { REVOCATION_REASONS } from '../object/revocation-reason.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
 
 export const COMPROMISED = 'this key was reported as compromised; generate a new key';
 

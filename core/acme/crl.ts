@@ -10,26 +10,33 @@
 //
 // Invariant: the number of a list is durable before the list is seen, and only grows.
 
+import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { CaPolicy } from '../contract/policy.ts';
 import { CLOCK_GRACE_MS } from '../lib/time.ts';
-import type { Transaction } from '../runtime/transaction.ts';
+import { slot } from '../runtime/context.ts';
+import type { Memory } from '../runtime/transaction.ts';
 import { answer, type Outcome, waitFor } from '../web/answer.ts';
 import { problem } from '../web/problem.ts';
 import { askedCa } from './ca-certificates.ts';
 import type { CrlCache } from './crl-cache.ts';
 import type { Call } from './request.ts';
+import { crlsOf } from './state.ts';
+
+/** The number of the CRL that a request waits for. */
+const waitingOf = slot((_: Memory): { number?: number } => ({}));
 
 /** GET /ca/crl: a list that was ordered after everything the asker may have seen. */
 export function revocationList(call: Call): Outcome {
-  const { tx, lists } = call;
+  const { tx } = call;
+  const [lists, waiting] = [crlsOf(tx.node), waitingOf(tx.memory)];
   const ca = askedCa(call);
   const list = lists.current(ca.id);
   const { wallMs } = tx.now;
   // One that begins later is from before the clock was set back.
   const isInTime = list !== undefined && list.thisUpdateMs <= wallMs && wallMs < list.renewAtMs;
   const isFresh = isInTime && !list.stale;
-  const awaited = tx.memory.awaitedList;
+  const awaited = waiting.number;
   const isGood = isFresh || (awaited !== undefined && list !== undefined && list.number >= awaited);
   if (isGood && list.der !== undefined) {
     return answer(200, {
@@ -45,19 +52,13 @@ export function revocationList(call: Call): Outcome {
   // One list at a time: a newer one begun now would take away what earlier askers wait for.
   const isUnderWay = list !== undefined && list.der === undefined;
   if (!isGood && !isUnderWay) order(tx, ca, lists);
-  if (isGood || !isUnderWay) tx.memory.awaitedList = lists.current(ca.id)!.number;
+  if (isGood || !isUnderWay) waiting.number = lists.current(ca.id)!.number;
   return waitFor('crl', ca.id, LIMITS.finalizeWaitMs);
 }
 
 /** Takes in a list that was signed, and wakes who waits for it. */
-export function concludeList(
-  tx: Transaction,
-  lists: CrlCache,
-  ca: string,
-  number: number,
-  der: Uint8Array,
-): void {
-  lists.finish(ca, number, der);
+export function concludeList(tx: Transaction, ca: string, number: number, der: Uint8Array): void {
+  crlsOf(tx.node).finish(ca, number, der);
   tx.notify({ kind: 'crl', id: ca });
 }
 

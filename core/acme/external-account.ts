@@ -12,11 +12,12 @@
 //
 // Invariant: no secret leaves this file unsealed but as the key of a MAC, or hashed.
 
-import type { JobInput } from '../contract/input.ts';
+import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Policy } from '../contract/policy.ts';
 import type { KeyFacts } from '../contract/primitives.ts';
 import { first, last, valueOf } from '../crdt/lattice.ts';
+import type { Draft } from '../crdt/record.ts';
 import { fromBase64Url, toBase64Url } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
 import { audit } from '../object/audit-trail.ts';
@@ -28,14 +29,11 @@ import {
   relisted,
 } from '../object/eab-listing.ts';
 import { externalKeyId, registerMember, storedStatus } from '../object/records.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
+import type { Page } from '../runtime/module.ts';
 import { parseExternalAccountBinding, verifyExternalAccountBinding } from '../web/jws.ts';
 import { optionalMember } from '../web/member.ts';
 import { problem, STALE } from '../web/problem.ts';
-import type { Held } from './held.ts';
 import type { Call, SignedRequest } from './request.ts';
-
-type Keyring = Pick<Held, 'policy' | 'sealingKey' | 'node'>;
 
 /** What an account remembers of its binding. */
 export interface Binding {
@@ -47,7 +45,7 @@ export interface Binding {
 
 /** Verifies the binding in a request for a new account, and uses up its key. */
 export function bindExternalAccount(
-  { tx, policy, sealingKey, node }: Pick<Call, 'tx' | keyof Keyring>,
+  { tx, policy }: Pick<Call, 'tx' | 'policy'>,
   { jws, key, payload = {} }: SignedRequest & { readonly key: KeyFacts },
   account: string,
 ): Binding | undefined {
@@ -63,7 +61,7 @@ export function bindExternalAccount(
   const inner = parseExternalAccountBinding(binding, jws);
   const id = externalKeyId(tx.primitives, inner.kid);
   const record = tx.get('eab', id);
-  const secret = secretOf(tx, { policy, sealingKey, node }, inner.kid, record);
+  const secret = secretOf(tx, inner.kid, record);
   if (secret === undefined) {
     const detail = 'the EAB key is unknown or disabled; ask for a new one';
     throw problem('unauthorized', detail, STALE);
@@ -92,16 +90,17 @@ export function bindExternalAccount(
 /** Makes a key that no configuration has; false when there is one of this identifier. */
 export function createKey(
   tx: Transaction,
-  { policy, sealingKey }: Pick<Held, 'policy' | 'sealingKey'>,
   key: { readonly kid: string; readonly content: Uint8Array; readonly isShared: boolean },
   by: string,
 ): boolean {
   const { kid, content, isShared } = key;
   const id = externalKeyId(tx.primitives, kid);
-  if (tx.get('eab', id) !== undefined || policy.eabKeys.has(kid)) return false;
+  if (tx.get('eab', id) !== undefined || tx.policy.eabKeys.has(kid)) return false;
   const at = tx.timestamp();
   const made = { createdMs: tx.now.wallMs, ...(isShared && { isShared }) };
-  const sealed = toBase64Url(tx.primitives.seal(sealingKey, contextOf(id), content));
+  const sealed = toBase64Url(
+    tx.primitives.seal(tx.node.options.sealingKey, contextOf(id), content),
+  );
   tx.put('eab', id, { made: first(at, made), status: 'active', secret: first(at, sealed) });
   audit(tx, { kind: 'eab-created', kid, by });
   return true;
@@ -119,15 +118,10 @@ export interface Withdrawal {
  * Withdraws a key for good; undefined when neither records nor the configuration know it. `by`: who
  * wanted it, for the log.
  */
-export function withdrawKey(
-  tx: Transaction,
-  policy: Policy,
-  kid: string,
-  by: string,
-): Withdrawal | undefined {
+export function withdrawKey(tx: Transaction, kid: string, by: string): Withdrawal | undefined {
   const id = externalKeyId(tx.primitives, kid);
   const record = tx.get('eab', id);
-  if (record === undefined && !policy.eabKeys.has(kid)) return undefined;
+  if (record === undefined && !tx.policy.eabKeys.has(kid)) return undefined;
   const usedBy = (record && registerMember(record, 'used', 'account')) ?? null;
   if (record !== undefined && isWithdrawn(record)) return { usedBy, isNew: false };
   const made = record?.fields['made'] ?? first(tx.timestamp(), { createdMs: tx.now.wallMs });
@@ -137,18 +131,23 @@ export function withdrawKey(
 }
 
 /** Records the keys that this node's config file lists, a page at a time. Returns the next page. */
-export function publishKeys(tx: Transaction, held: Held, chore: JobInput): JobInput {
-  const { eabKeys } = held.policy;
+export function publishKeys(
+  tx: Transaction,
+  chore: Page,
+): (Page & { readonly job?: string }) | undefined {
+  if (tx.isSingleNode) return undefined;
+  const { eabKeys } = tx.policy;
   const kids = [...eabKeys.keys()].filter((kid) => kid > chore.afterId).sort();
   const page = kids.slice(0, LIMITS.selectionPage);
   tx.need(page.map((kid) => ({ kind: 'eab', id: externalKeyId(tx.primitives, kid) })));
-  for (const kid of page) publish(tx, held, kid, eabKeys.get(kid)!);
+  for (const kid of page) publish(tx, kid, eabKeys.get(kid)!);
   if (kids.length > page.length) return { ...chore, afterId: page.at(-1)! };
-  return { ...chore, job: 'removed-external-accounts', afterId: '' };
+  return { ...chore, job: 'disable-eab-keys', afterId: '' };
 }
 
 /** Disables a key that this node's config file used to list and no longer does. */
-export function disableIfRemoved(tx: Transaction, { policy, node }: Held, row: Draft): void {
+export function disableIfRemoved(tx: Transaction, row: Draft): void {
+  const [{ policy }, { node }] = [tx, tx.node.options];
   const { id } = row;
   if (row.fields['listed'] === undefined || isConfigured(tx, policy, id)) return;
   // The row is as old as its load.
@@ -165,12 +164,8 @@ function isConfigured({ primitives }: Transaction, { eabKeys }: Policy, id: stri
   return isHash && [...eabKeys.keys()].some((kid) => externalKeyId(primitives, kid) === id);
 }
 
-function publish(
-  tx: Transaction,
-  { sealingKey, node }: Keyring,
-  kid: string,
-  secret: Uint8Array,
-): void {
+function publish(tx: Transaction, kid: string, secret: Uint8Array): void {
+  const { sealingKey, node } = tx.node.options;
   const id = externalKeyId(tx.primitives, kid);
   const record = tx.get('eab', id);
   if (record !== undefined && isWithdrawn(record)) {
@@ -203,14 +198,10 @@ function publish(
 }
 
 /** The secret that a binding must be signed with; undefined if the key is unknown or disabled. */
-function secretOf(
-  tx: Transaction,
-  { policy, sealingKey, node }: Keyring,
-  kid: string,
-  record: Draft | undefined,
-): Uint8Array | undefined {
+function secretOf(tx: Transaction, kid: string, record: Draft | undefined): Uint8Array | undefined {
+  const { sealingKey, node } = tx.node.options;
   const id = externalKeyId(tx.primitives, kid);
-  const configured = policy.eabKeys.get(kid);
+  const configured = tx.policy.eabKeys.get(kid);
   const stored = (field: string): Uint8Array | undefined => {
     const text = valueOf(record?.fields[field]);
     const sealed = typeof text === 'string' ? fromBase64Url(text) : undefined;

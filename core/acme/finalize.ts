@@ -2,6 +2,7 @@
 // certificate is stored. Invariant: an order that has a CSR never takes another one, and asking
 // again with the same one gets the same answer.
 
+import type { Transaction } from '../contract/akamu.ts';
 import { isDevice } from '../contract/device.ts';
 import { csrNamesMistake } from '../contract/identifier.ts';
 import {
@@ -13,7 +14,7 @@ import {
 import { LIMITS } from '../contract/limits.ts';
 import type { Policy } from '../contract/policy.ts';
 import { type First, first, valueOf } from '../crdt/lattice.ts';
-import type { Leases } from '../lease/leases.ts';
+import type { Draft } from '../crdt/record.ts';
 import type { JsonObject } from '../lib/json.ts';
 import { audit } from '../object/audit-trail.ts';
 import {
@@ -24,7 +25,7 @@ import {
   orderStatus,
   registerMember,
 } from '../object/records.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
+import { claimed, holdsLease, isLeasedElsewhere, release } from '../runtime/leases.ts';
 import { answer, type Outcome, waitFor } from '../web/answer.ts';
 import { derMember, stringMember } from '../web/member.ts';
 import { errorObject, problem } from '../web/problem.ts';
@@ -34,7 +35,6 @@ import { openedCa } from './ca-certificates.ts';
 import { methodsOf } from './caa.ts';
 import { compromiseOf } from './compromise.ts';
 import type { Denial } from './gate.ts';
-import type { Held } from './held.ts';
 import { denialOf, loadForGate, problemFor, requestCertificate } from './issue.ts';
 import { awaitEntry, isForKeepers, type ProvenOrder } from './logged-order.ts';
 import { orderAnswer, ownOrder } from './order.ts';
@@ -42,7 +42,7 @@ import { requireLasting } from './persistent-record.ts';
 import type { Call } from './request.ts';
 
 /** POST order/{id}/finalize. */
-export function finalizeOrder({ tx, policy, leases, signed, ids }: Call): Outcome {
+export function finalizeOrder({ tx, policy, signed, ids }: Call): Outcome {
   const account = signed!.account!;
   const order = ownOrder(tx, account.id, ids[0]!);
   const csr = signed!.payload && stringMember(signed!.payload, 'csr');
@@ -51,11 +51,11 @@ export function finalizeOrder({ tx, policy, leases, signed, ids }: Call): Outcom
   if (status === 'ready') {
     openedCa(policy, caOf(orderSpec(order)));
     requireLasting(order, authorizationsOf(tx, orderSpec(order).authorizations));
-    decide(tx, policy, leases, order, checkCsr(tx, account, order, csr));
+    decide(tx, policy, order, checkCsr(tx, account, order, csr));
     return waitFor('order', order.id, LIMITS.finalizeWaitMs);
   }
   if (registerMember(order, 'csr', 'csr') !== csr) throw notReady(status);
-  if (status === 'processing' && leases?.isForeign(order)) {
+  if (status === 'processing' && isLeasedElsewhere(tx, order)) {
     tx.mark('a lease was refused to a retry');
   }
   if (status === 'processing' && !tx.memory.waited) {
@@ -66,36 +66,30 @@ export function finalizeOrder({ tx, policy, leases, signed, ids }: Call): Outcom
     const { type, detail } = valueOf(error) as { type: string; detail: string };
     const why = issueProblemOf(type);
     // Clients repeat what is answered with 500, and nothing will change here: they are shown the order.
-    const isDecided = Number(registerMember(order, 'csr', 'atMs')) < tx.memory.firstRunMs;
+    const isDecided = Number(registerMember(order, 'csr', 'atMs')) < tx.startedMs;
     if (why !== 'serverInternal' || !isDecided) throw problem(why, detail);
   }
   return answer(200, orderAnswer(tx, policy, order));
 }
 
 /** Continues an order that is processing, after a restart or a takeover. A denial makes it invalid. */
-export function resumeIssuance(
-  tx: Transaction,
-  { policy, leases }: Pick<Held, 'policy' | 'leases'>,
-  order: Draft,
-): void {
-  if (leaveToKeepers(tx, policy, leases, order)) return;
+export function resumeIssuance(tx: Transaction, order: Draft): void {
+  const { policy } = tx;
+  if (leaveToKeepers(tx, policy, order)) return;
   const denial = requestCertificate(tx, policy, order);
   if (denial !== undefined) fail(tx, order, denial);
 }
 
 /** Has the certificates made of orders whose entries are in the log by now. */
-export function requestProven(
-  tx: Transaction,
-  { policy, leases }: Pick<Held, 'policy' | 'leases'>,
-  orders: readonly ProvenOrder[],
-): void {
+export function requestProven(tx: Transaction, orders: readonly ProvenOrder[]): void {
+  const { policy } = tx;
   loadForGate(
     tx,
     orders.map(({ order }) => order),
   );
   for (const { order, proof } of orders) {
     const denial = requestCertificate(tx, policy, order, proof);
-    if (denial !== undefined && leases?.isHeld(order, tx.now.monoMs) !== false) {
+    if (denial !== undefined && holdsLease(tx, order)) {
       fail(tx, order, denial);
     }
   }
@@ -104,28 +98,28 @@ export function requestProven(
 /** Takes in what the CA made of a CSR, while it is the order's and the order this node's. */
 export function concludeIssuance(
   tx: Transaction,
-  { leases, keeper, policy }: Pick<Held, 'leases' | 'keeper' | 'policy'>,
   {
     order: id,
     csr,
     result: given,
   }: Pick<IssueRequest, 'order' | 'csr'> & { readonly result: IssueAnswer },
 ): void {
+  const { policy } = tx;
   const order = tx.get('order', id);
   if (order === undefined || orderStatus(tx, order) !== 'processing') return;
   const isCurrent = registerMember(order, 'csr', 'csr') === csr;
-  if (!isCurrent || leases?.isHeld(order, tx.now.monoMs) === false) {
+  if (!isCurrent || !holdsLease(tx, order)) {
     tx.mark('a result came after its lease');
     return;
   }
-  if (leaveToKeepers(tx, policy, leases, order)) return;
+  if (leaveToKeepers(tx, policy, order)) return;
   // The CSR's own stamp: whichever CSR a merge keeps, the certificate that goes with it is kept too.
   const { at } = order.fields['csr'] as First;
   // The policy may have changed, or the key been reported, during the CAA lookup.
   const spkiHash = 'certificate' in given ? given.certificate.spkiHash : undefined;
   const denial = given.ok ? denialOf(tx, policy, order, spkiHash) : undefined;
   const signed: IssueAnswer = denial === undefined ? given : { ok: false, ...denial };
-  const result = 'entry' in signed ? logged(tx, keeper, order, signed.entry) : signed;
+  const result = 'entry' in signed ? logged(tx, order, signed.entry) : signed;
   if (result === undefined) return;
   if (!result.ok) {
     fail(tx, order, result);
@@ -155,11 +149,10 @@ export function concludeIssuance(
 /** Has the log take in an entry; undefined while the order has to wait for that. */
 function logged(
   tx: Transaction,
-  keeper: Held['keeper'],
   order: Draft,
   entry: string,
 ): Extract<IssueResult, { ok: false }> | undefined {
-  const detail = awaitEntry(tx, keeper, order, entry);
+  const detail = awaitEntry(tx, order, entry);
   return detail === undefined ? undefined : { ok: false, problem: 'serverInternal', detail };
 }
 
@@ -173,15 +166,9 @@ function fail(tx: Transaction, { id, fields }: Draft, result: Denial): void {
 }
 
 /** Releases an order that needs the issuance log if this node has none. Returns whether it did. */
-function leaveToKeepers(
-  tx: Transaction,
-  policy: Policy,
-  leases: Leases | undefined,
-  order: Draft,
-): boolean {
+function leaveToKeepers(tx: Transaction, policy: Policy, order: Draft): boolean {
   if (!isForKeepers(tx, policy, order)) return false;
-  const owner = leases?.returned(tx.get('order', order.id)!);
-  if (owner !== undefined) tx.put('order', order.id, { owner });
+  release(tx, tx.get('order', order.id)!);
   tx.mark('an order was left to nodes that keep the log');
   return true;
 }
@@ -195,13 +182,7 @@ function writeCertificate(tx: Transaction, serial: string, fields: Draft['fields
   else tx.put('certificate', serial, fields);
 }
 
-function decide(
-  tx: Transaction,
-  policy: Policy,
-  leases: Leases | undefined,
-  order: Draft,
-  request: JsonObject,
-): void {
+function decide(tx: Transaction, policy: Policy, order: Draft, request: JsonObject): void {
   // One stamp for both: where two nodes decide, one of them has CSR and lease.
   const at = tx.timestamp();
   const isRenewed = orderSpec(order).autoRenewal !== undefined;
@@ -209,10 +190,10 @@ function decide(
   tx.put('order', order.id, {
     csr: first(at, { ...request, atMs: tx.now.wallMs, ...methods }),
     status: 'processing',
-    ...leases?.claimed(order, at),
+    ...claimed(tx, order, at),
   });
   const decided = tx.get('order', order.id)!;
-  if (leaveToKeepers(tx, policy, leases, decided)) return;
+  if (leaveToKeepers(tx, policy, decided)) return;
   const denial = requestCertificate(tx, policy, decided);
   if (denial !== undefined) throw problemFor(denial);
 }

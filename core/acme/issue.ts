@@ -1,13 +1,14 @@
 // Takes an order to the signer: loads what the gate (gate.ts) needs, asks it, and emits the `issue` effect.
 // Invariant: no other file emits that effect (bench/repo/gate.test.ts).
 
+import type { Transaction } from '../contract/akamu.ts';
 import { isDevice } from '../contract/device.ts';
 import type { IssueRequest, LogProof } from '../contract/issuance.ts';
 import type { Policy } from '../contract/policy.ts';
+import type { Draft } from '../crdt/record.ts';
 import { fromBase64Url } from '../lib/bytes.ts';
 import { termOf } from '../object/auto-renewal.ts';
 import { accountStatus, caOf, eabKeyOf, orderSpec, registerMember } from '../object/records.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { type Problem, problem } from '../web/problem.ts';
 import { caaQuestions } from './caa.ts';
 import { compromiseOf, compromiseRefusal } from './compromise.ts';

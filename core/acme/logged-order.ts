@@ -3,19 +3,19 @@
 // the CA makes the certificate of the proof.
 // Invariant: an order gets one entry, however often and by whomever its certificate is asked for.
 
+import type { Context, Transaction } from '../contract/akamu.ts';
 import type { LogProof } from '../contract/issuance.ts';
 import { LIMITS } from '../contract/limits.ts';
 import { LOG_CA, type LogOrder, type SignedLog } from '../contract/log.ts';
 import { caById, type Policy } from '../contract/policy.ts';
 import { type First, first } from '../crdt/lattice.ts';
-import type { Record } from '../crdt/record.ts';
+import type { Draft, Record } from '../crdt/record.ts';
 import { tilesOf } from '../issuance-log/append.ts';
 import { inclusionProof } from '../issuance-log/proof.ts';
+import { logOf } from '../issuance-log/replica.ts';
 import { orderIn, orderName, placeKey, placeOf } from '../issuance-log/rows.ts';
-import type { LogReplica } from '../issuance-log/work.ts';
 import { toBase64 } from '../lib/bytes.ts';
 import { caOf, orderSpec } from '../object/records.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
 
 /** The certificate of an order can be asked for again, with this. */
 export interface ProvenOrder {
@@ -35,22 +35,14 @@ export function isForKeepers({ now }: Transaction, policy: Policy, order: Draft)
 }
 
 /** An order record was written, or came: its entry may have to get into the log. */
-export function noteEntry(
-  keeper: LogReplica | undefined,
-  { id, fields }: Pick<Record, 'id' | 'fields'>,
-  monoMs: number,
-): void {
+export function noteEntry(node: Context, { id, fields }: Pick<Record, 'id' | 'fields'>): void {
   if (fields['entry'] === undefined || fields['status'] !== 'processing') return;
-  keeper?.log.lacksOrder(orderName(id, (fields['entry'] as First).at), monoMs);
+  logOf(node)?.log.lacksOrder(orderName(id, (fields['entry'] as First).at), node.now.monoMs);
 }
 
 /** Has an entry written for an order of this node. Returns why that cannot be. */
-export function awaitEntry(
-  tx: Transaction,
-  keeper: LogReplica | undefined,
-  order: Draft,
-  entry: string,
-): string | undefined {
+export function awaitEntry(tx: Transaction, order: Draft, entry: string): string | undefined {
+  const keeper = logOf(tx.node);
   if (keeper === undefined) return 'the issuance log is disabled';
   // The stamp of the CSR: whichever CSR a merge keeps, its entry is kept too.
   const { at } = order.fields['csr'] as First;
@@ -70,11 +62,11 @@ export function awaitEntry(
  */
 export function takeProvenOrders(
   tx: Transaction,
-  keeper: LogReplica | undefined,
   { log, subtrees }: LogOrder,
   { signatures }: SignedLog,
   use: (orders: readonly ProvenOrder[]) => void,
 ): void {
+  const keeper = logOf(tx.node);
   if (keeper?.log.policy.id !== log) return;
   const { awaited } = keeper.log;
   const proven: ProvenOrder[] = [];

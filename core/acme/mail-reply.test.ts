@@ -3,7 +3,6 @@
 import { hash } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { MailReplyCommand } from '../contract/input.ts';
 import type { MailPolicy } from '../contract/policy.ts';
 import type { ValidationRequest } from '../contract/validation.ts';
 import { OWNERSHIP_TTL_MS } from '../lease/leases.ts';
@@ -11,6 +10,7 @@ import { Client, type JsonBody, path, type Reply, read } from '../testing/client
 import { Cluster } from '../testing/cluster.ts';
 import { accepted, refused } from '../testing/expect.ts';
 import { POLICY, Rig } from '../testing/rig.ts';
+import type { MailReplyCommand } from './mail-reply.ts';
 
 const MAIL: MailPolicy = {
   from: 'acme@ca.test',

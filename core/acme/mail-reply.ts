@@ -3,13 +3,13 @@
 // Invariant: an address is proven by its own mail and both parts alone, and a wrong digest ends the
 // challenge, so nobody can guess (§6). Never here: reading and sending mails (io/validate).
 
-import type { WebResponse } from '../contract/effect.ts';
+import type { Transaction } from '../contract/akamu.ts';
 import { type IdentifierReading, unsupported } from '../contract/identifier.ts';
-import type { MailReplyCommand } from '../contract/input.ts';
 import { domainOf, isSameAddress } from '../contract/mail-address.ts';
 import { issuingCa, type Policy } from '../contract/policy.ts';
 import type { ValidationRequest } from '../contract/validation.ts';
 import { first, last } from '../crdt/lattice.ts';
+import type { Draft } from '../crdt/record.ts';
 import { toBase64Url } from '../lib/bytes.ts';
 import { audit } from '../object/audit-trail.ts';
 import {
@@ -18,8 +18,8 @@ import {
   authorizationSpec,
   authorizationStatus,
 } from '../object/records.ts';
-import { done, notReady, peersUnreachable } from '../runtime/result.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
+import { claimed } from '../runtime/leases.ts';
+import { done, peersUnreachable } from '../runtime/result.ts';
 import { errorObject, type ProblemType } from '../web/problem.ts';
 import { accountUrl } from './account-url.ts';
 import type { Call } from './request.ts';
@@ -51,9 +51,9 @@ export function refusalOfAddress(
 }
 
 /** Has the mail sent that asks whoever reads it for an answer (§3.1). */
-export function askByMail({ tx, policy, leases, signed }: Call, id: string): void {
+export function askByMail({ tx, policy, signed }: Call, id: string): void {
   const authorization = tx.get('authorization', id)!;
-  const owner = leases?.claimed(authorization, tx.timestamp());
+  const owner = claimed(tx, authorization);
   tx.put('authorization', id, { mail: 'processing', ...owner });
   const request = mailRequest(tx, policy, authorization, signed!.account!);
   tx.emit({ kind: 'validate', authorization: id, request });
@@ -85,14 +85,19 @@ function keyAuthorization(authorization: Draft, account: Draft): string {
   return `${mailToken(authorization)}${token}.${accountKey(account).thumbprint}`;
 }
 
-/** Decides a challenge by an answer that came by mail. */
-export function takeMailReply(
-  tx: Transaction,
-  unready: string | undefined,
-  reply: MailReplyCommand,
-  by: string | undefined,
-): WebResponse {
-  if (unready !== undefined) return notReady(unready);
+export interface MailReplyCommand {
+  /** Part 1 of the token, as its subject has it. */
+  readonly token: string;
+  /** Who has written it. */
+  readonly from: string;
+  /** What stands between the lines of its ACME RESPONSE. */
+  readonly response?: string;
+  /** Why it proves nothing, whatever it says. */
+  readonly fault?: string;
+}
+
+/** Decides a challenge by a reply that came by email (RFC 8823). */
+export function takeMailReply(tx: Transaction, reply: MailReplyCommand, by: string | undefined) {
   const authorization = askedBy(tx, reply.token);
   if (authorization === undefined) {
     if (!tx.syncBarrier('a refusal')) {
@@ -154,12 +159,12 @@ function refuse(
   status: 'pending' | 'invalid',
   problem: ProblemType,
   detail: string,
-): WebResponse {
+) {
   const error = last(authorization.fields['error'], tx.timestamp(), errorObject(problem, detail));
   tx.put('authorization', authorization.id, { [TYPE]: status, status, error });
   return judged(false, detail);
 }
 
-function judged(proven: boolean, detail: string): WebResponse {
+function judged(proven: boolean, detail: string) {
   return done({ proven, detail });
 }

@@ -2,14 +2,16 @@
 // looks to its account. Invariant: a stored order never holds a status that depends on time or on
 // its authorizations. Never here: finalizing (finalize.ts), proving control (challenge.ts).
 
+import type { Transaction } from '../contract/akamu.ts';
 import { isDevice } from '../contract/device.ts';
 import { type Identifier, sortIdentifiers } from '../contract/identifier.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { CaPolicy, Policy } from '../contract/policy.ts';
 import { first, last, valueOf } from '../crdt/lattice.ts';
+import type { Draft } from '../crdt/record.ts';
 import type { Json, JsonObject } from '../lib/json.ts';
 import { formatTime, graceOf } from '../lib/time.ts';
-import { certificatePath } from '../object/creator.ts';
+import { certificatePath, newObjectId } from '../object/creator.ts';
 import {
   authorizationEndMs,
   authorizationsOf,
@@ -19,7 +21,6 @@ import {
   proofsOf,
   registerMember,
 } from '../object/records.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { answer, type Outcome, waitFor } from '../web/answer.ts';
 import { optionalString } from '../web/member.ts';
 import { errorObject, type Problem, problem, type Subproblem } from '../web/problem.ts';
@@ -62,7 +63,7 @@ export function newOrder(call: Call): Outcome {
     const held = isDevice(identifier) ? undefined : reused[index];
     return held ?? authorize(call, identifier, ancestors);
   });
-  const id = tx.newObjectId();
+  const id = newObjectId(tx);
   const at = tx.timestamp();
   const expiries = authorizationsOf(tx, authorizations).map((authorization) => {
     return authorizationEndMs(authorization!);

@@ -8,10 +8,12 @@
 // Invariant: a record speaks for more than its own name only where it says so, and to no account but
 // the one it names. Never here: DNS, what records look like (io/validate/dns-persist-01.ts).
 
+import type { Transaction } from '../contract/akamu.ts';
 import { readDnsName } from '../contract/identifier.ts';
 import { issuingCa, type Policy } from '../contract/policy.ts';
 import type { ValidationResult, WantedRecord } from '../contract/validation.ts';
 import { LATTICES, valueOf } from '../crdt/lattice.ts';
+import type { Draft } from '../crdt/record.ts';
 import type { Json, JsonObject } from '../lib/json.ts';
 import { formatTime } from '../lib/time.ts';
 import {
@@ -22,7 +24,6 @@ import {
   orderSpec,
   registerMember,
 } from '../object/records.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { optionalString } from '../web/member.ts';
 import { problem } from '../web/problem.ts';
 import { accountUrl } from './account-url.ts';

@@ -7,9 +7,9 @@ import { type CertificateTerms, MAIL_PURPOSE } from '../contract/issuance.ts';
 import { type CaPolicy, issuingCa, type Policy } from '../contract/policy.ts';
 import type { Profile } from '../contract/profile.ts';
 import { compareText } from '../crdt/canonical.ts';
+import type { Draft } from '../crdt/record.ts';
 import type { JsonObject } from '../lib/json.ts';
 import { registerMember } from '../object/records.ts';
-import type { Draft } from '../runtime/transaction.ts';
 import { optionalString } from '../web/member.ts';
 import { type Problem, problem } from '../web/problem.ts';
 

@@ -2,10 +2,13 @@
 // an order replaces. Invariant: a certificate is replaced by one order at most, the first that was
 // finalized.
 
+import type { Transaction } from '../contract/akamu.ts';
 import { type Identifier, identifierKey } from '../contract/identifier.ts';
 import { caById, type Policy } from '../contract/policy.ts';
+import type { Draft } from '../crdt/record.ts';
 import { fromBase64Url, toHex } from '../lib/bytes.ts';
 import { DAY_MS, formatTime } from '../lib/time.ts';
+import { recallOf } from '../object/recall.ts';
 import {
   certificateSpec,
   issuedCertificate,
@@ -13,8 +16,6 @@ import {
   registerMember,
   storedStatus,
 } from '../object/records.ts';
-import { recallOf } from '../revocation/recall.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { problem, STALE } from '../web/problem.ts';
 import type { Call } from './request.ts';

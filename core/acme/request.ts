@@ -2,31 +2,30 @@
 // or key, signature, in that order. A nonce is spent here only by a request whose signature holds.
 // Invariant: a handler never sees a payload that nobody signed.
 
+import type { ClientRequest } from '../cluster/forwarding.ts';
+import { progressOf } from '../cluster/forwarding.ts';
 import { redeem } from '../cluster/redeem.ts';
+import type { Transaction } from '../contract/akamu.ts';
 import type { WebRequest } from '../contract/input.ts';
 import type { Policy } from '../contract/policy.ts';
 import type { KeyFacts } from '../contract/primitives.ts';
+import type { Draft } from '../crdt/record.ts';
 import { assert } from '../lib/assert.ts';
 import type { JsonObject } from '../lib/json.ts';
 import { accountKey, accountStatus } from '../object/records.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
 import type { Outcome } from '../web/answer.ts';
 import { isPostAsGet, type OuterJws, parseOuter, parsePayload, verifyJws } from '../web/jws.ts';
+import { noncesOf } from '../web/nonce.ts';
 import { Problem, problem, STALE } from '../web/problem.ts';
 import { accountIdIn } from './account-url.ts';
-import type { Held } from './held.ts';
 
 /** Who may sign a request to a resource. */
 export type Signer = 'account' | 'key' | 'either';
 
 export type Wait = Outcome & { readonly kind: 'wait' };
 
-/** What its bytes say, in every run: kept while another node is asked about its nonce. */
-export interface ReadRequest {
+export interface SignedRequest {
   readonly jws: OuterJws;
-}
-
-export interface SignedRequest extends ReadRequest {
   /** The account that signed (`kid`), or undefined when a bare key (`jwk`) did. */
   readonly account: Draft | undefined;
   readonly key: KeyFacts;
@@ -40,12 +39,12 @@ export interface SignedRequest extends ReadRequest {
  */
 export function authenticate(
   tx: Transaction,
-  { policy, nonces, cluster }: Held,
-  web: WebRequest,
+  { request, web }: ClientRequest,
   signer: Signer,
 ): SignedRequest | Wait {
-  const { memory } = tx;
-  const { jws } = (memory.note ??= { jws: parseOuter(bodyOf(web)) }) as ReadRequest;
+  const { policy, node } = tx;
+  const [progress, nonces, cluster] = [progressOf(tx.memory), noncesOf(node), node.gossip];
+  const jws = (progress.jws ??= parseOuter(bodyOf(web)));
   if (!isUrlOf(policy, jws.url, web.target)) {
     throw problem(
       'unauthorized',
@@ -53,11 +52,11 @@ export function authenticate(
         `"${policy.baseUrl}${web.target.slice(0, 200)}" (RFC 8555 §6.4)`,
     );
   }
-  const nonce = memory.isNonceSpent ? undefined : nonces.read(jws.nonce, tx.now.monoMs);
+  const nonce = progress.isNonceSpent ? undefined : nonces.read(jws.nonce, tx.now.monoMs);
   if (nonce?.ok === false) {
     if (nonce.issuer === undefined || cluster === undefined)
       throw problem('badNonce', nonce.reason);
-    const wait = redeem(tx, cluster, jws.nonce, nonce.issuer);
+    const wait = redeem(tx, cluster, request, jws.nonce, nonce.issuer);
     if (wait !== undefined) return wait;
   }
   const { account, key } = findSigner(tx, jws, signer);
@@ -144,8 +143,9 @@ export function requireValid(tx: Transaction, account: Draft): void {
 }
 
 /** What a handler gets. */
-export interface Call extends Omit<Held, 'cluster' | 'keeper'> {
+export interface Call {
   readonly tx: Transaction;
+  readonly policy: Policy;
   readonly web: WebRequest;
   /** Variable segments of the path, in order. */
   readonly ids: readonly string[];

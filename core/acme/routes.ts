@@ -2,20 +2,26 @@
 // signs, what the payload may be, which handler. Invariant: a handler runs only after its row's
 // conditions hold, and every POST is answered with a fresh nonce, refusals too (RFC 8555 §6.5).
 
-import { type ClientRequest, relay } from '../cluster/forwarding.ts';
+import { type ClientRequest, progressOf, relay } from '../cluster/forwarding.ts';
+import type { Akamu, Context, Transaction } from '../contract/akamu.ts';
 import { CA_PATHS } from '../contract/ca-paths.ts';
 import type { WebResponse } from '../contract/effect.ts';
 import type { WebRequest } from '../contract/input.ts';
-import type { Transaction } from '../runtime/transaction.ts';
+import { LIMITS } from '../contract/limits.ts';
+import { slot } from '../runtime/context.ts';
+import type { Outcome as TaskOutcome } from '../runtime/module.ts';
+import type { Memory } from '../runtime/transaction.ts';
 import {
   type Answer,
   answer,
   BUSY,
   busyAnswer,
+  busyResponse,
   type Outcome,
   problemAnswer,
   renderAnswer,
 } from '../web/answer.ts';
+import { noncesOf } from '../web/nonce.ts';
 import { coverageOf, Problem, problem, problemIn } from '../web/problem.ts';
 import { listOrders, newAccount, updateAccount } from './account.ts';
 import { newAuthorization, updateAuthorization } from './authorization.ts';
@@ -32,14 +38,12 @@ import { respondToChallenge } from './challenge.ts';
 import { revocationList } from './crl.ts';
 import { directory, newNonce } from './directory.ts';
 import { finalizeOrder } from './finalize.ts';
-import type { Held } from './held.ts';
 import { changeKey } from './key-change.ts';
 import { newOrder } from './order.ts';
 import { renewalInformation } from './renewal.ts';
 import type { Call } from './request.ts';
 import {
   authenticate,
-  type ReadRequest,
   type SignedRequest,
   type Signer,
   type Wait,
@@ -124,18 +128,43 @@ export function asksForRecords({ method, target }: WebRequest): boolean {
   return method === 'POST' || route.about === 'records';
 }
 
-/** Runs the handler of a request, or hands it on. Returns the response, or what to wait for. */
-export function handleRequest(
-  tx: Transaction,
-  held: Held,
-  input: ClientRequest,
-): WebResponse | Wait {
+export function handleRequest(tx: Transaction, input: ClientRequest): TaskOutcome<Akamu> {
+  const outcome = (tx.memory.isFirstAttempt ? admit(tx, input) : undefined) ?? dispatch(tx, input);
+  if ('kind' in outcome) return { wait: outcome };
+  return { response: outcome, isRejected: outcome.problem !== undefined };
+}
+
+/** The 503 response for a request that the node cannot take now. */
+export function turnAway(node: Context, isPost: boolean, why: string): WebResponse {
+  const nonce = isPost ? noncesOf(node).issue(node.now.monoMs, node.replica.seq) : undefined;
+  return busyResponse(node.policy, nonce, why);
+}
+
+/** Turns a request away if this node was removed, or may lack records that the answer depends on. */
+function admit(tx: Transaction, { web, via }: ClientRequest): WebResponse | undefined {
+  const { gossip } = tx.node;
+  if (gossip === undefined) return undefined;
+  tx.gossip({ kind: 'client-request' });
+  if (via !== undefined) {
+    tx.gossip({ kind: 'heard', peer: via.from });
+    tx.memory.deadlineMonoMs =
+      tx.now.monoMs + (via.isSpent ? LIMITS.relayedSpentMs : LIMITS.relayedMs);
+  }
+  const mayAnswer = gossip.awaited(tx) === undefined || !asksForRecords(web);
+  if (mayAnswer && !gossip.membership.isRemoved) return undefined;
+  const busy = turnAway(tx.node, web.method === 'POST', `this node is not ready: ${tx.unready}`);
+  return { ...busy, handedBack: 'not taken' };
+}
+
+/** Runs the handler of a request, or forwards it. Returns the response, or what to wait for. */
+function dispatch(tx: Transaction, input: ClientRequest): WebResponse | Wait {
+  const { gossip } = tx.node;
   const { web } = input;
   const [path = '', search = ''] = splitOnce(web.target, '?');
   const match = findRoute(path);
   try {
     if (match === undefined) throw problem('malformed', 'not found', { status: 404 });
-    const elsewhere = held.cluster && relay(tx, held.nonces, held.cluster, input);
+    const elsewhere = gossip && relay(tx, gossip, input);
     if (elsewhere?.kind === 'wait') return elsewhere;
     if (elsewhere?.kind === 'yours') return YOURS;
     if (elsewhere?.kind === 'relayed') {
@@ -145,14 +174,14 @@ export function handleRequest(
       const response = { status, headers, body, route: match.route.name, from };
       return type === undefined ? response : { ...response, problem: type };
     }
-    const outcome = runRoute(tx, held, web, match.route, match.ids, readQuery(search));
+    const outcome = runRoute(tx, input, match.route, match.ids, readQuery(search));
     if (outcome.kind === 'wait') return outcome;
-    return frame(tx, held, web, match.route, outcome.answer, undefined);
+    return frame(tx, web, match.route, outcome.answer, undefined);
   } catch (error) {
     if (!(error instanceof Problem)) throw error;
     const isSure = match === undefined || isKnown(tx, error);
-    if (!isSure) return frame(tx, held, web, match?.route, UNSURE, BUSY);
-    return frame(tx, held, web, match?.route, problemAnswer(error), error.type);
+    if (!isSure) return frame(tx, web, match?.route, UNSURE, BUSY);
+    return frame(tx, web, match?.route, problemAnswer(error), error.type);
   }
 }
 
@@ -160,20 +189,20 @@ export function handleRequest(
 function isKnown(tx: Transaction, error: Problem): boolean {
   const circle = coverageOf(error);
   if (circle === 'nobody') return true;
-  const { journey } = tx.memory;
-  const isMakerAway = journey?.to === undefined && journey?.isInstead === true;
+  const { forwarding } = progressOf(tx.memory);
+  const isMakerAway = forwarding?.to === undefined && forwarding?.isInstead === true;
   const isForMaker = error.status === 404 || error.extras.isForMaker === true;
   return tx.syncBarrier('a refusal', circle) && !(isMakerAway && isForMaker);
 }
 
 function runRoute(
   tx: Transaction,
-  held: Held,
-  web: WebRequest,
+  input: ClientRequest,
   route: Route,
   ids: readonly string[],
   query: ReadonlyMap<string, string>,
 ): Outcome {
+  const [{ web }, { policy }] = [input, tx];
   const methods = route.signer === 'none' ? OPEN_METHODS : SIGNED_METHODS;
   if (web.method === 'OPTIONS') return preflight(methods);
   if (!methods.includes(web.method)) {
@@ -183,58 +212,27 @@ function runRoute(
       headers: { Allow: allow },
     });
   }
-  if (web.method !== 'POST') return route.run(callOf(tx, held, web, ids, query, undefined));
+  if (web.method !== 'POST') return route.run({ tx, policy, web, ids, query, signed: undefined });
   const signer = route.signer === 'none' ? 'either' : route.signer;
-  const request = signedRequest(tx, held, web, signer);
+  const request = signedRequest(tx, input, signer);
   if ('kind' in request) return request;
   checkPayload(route, request);
-  return route.run(callOf(tx, held, web, ids, query, request));
+  return route.run({ tx, policy, web, ids, query, signed: request });
 }
 
-/** One literal, so that every call has one shape: spreading `held` costs 20 µs and 1 KB a request. */
-function callOf(
-  tx: Transaction,
-  held: Held,
-  web: WebRequest,
-  ids: readonly string[],
-  query: ReadonlyMap<string, string>,
-  signed: SignedRequest | undefined,
-): Call {
-  const { node, policy, nonces, reusable, lists, rates, leases, sealingKey } = held;
-  return {
-    node,
-    policy,
-    nonces,
-    reusable,
-    lists,
-    rates,
-    leases,
-    sealingKey,
-    tx,
-    web,
-    ids,
-    query,
-    signed,
-  };
-}
+export const signedOf = slot((_: Memory): { request?: SignedRequest } => ({}));
 
-/** Authenticates once, however often the input has to be run; the account may change meanwhile. */
+/** Authenticates only once, however often the input runs. The account may change in between. */
 function signedRequest(
   tx: Transaction,
-  held: Held,
-  web: WebRequest,
+  input: ClientRequest,
   signer: Signer,
 ): SignedRequest | Wait {
-  const { note } = tx.memory;
-  if (isAuthenticated(note)) return withAccountOfNow(tx, note);
-  const request = authenticate(tx, held, web, signer);
-  if (!('kind' in request)) tx.memory.note = request;
+  const signed = signedOf(tx.memory);
+  if (signed.request !== undefined) return withAccountOfNow(tx, signed.request);
+  const request = authenticate(tx, input, signer);
+  if (!('kind' in request)) signed.request = request;
   return request;
-}
-
-/** Whether a request, by what it has noted, was signed well. */
-function isAuthenticated(note: unknown): note is SignedRequest {
-  return note !== undefined && 'key' in (note as ReadRequest | SignedRequest);
 }
 
 function checkPayload(route: Route, request: SignedRequest): void {
@@ -251,7 +249,6 @@ function checkPayload(route: Route, request: SignedRequest): void {
 
 function frame(
   tx: Transaction,
-  held: Held,
   web: WebRequest,
   route: Route | undefined,
   content: Answer,
@@ -260,9 +257,9 @@ function frame(
   const needsNonce = web.method === 'POST' || route?.name === 'new-nonce';
   // What this answer acknowledges counts as well, which becomes an event in a moment.
   const position = tx.replica.seq + tx.drafts.size;
-  return renderAnswer(held.policy, content, {
+  return renderAnswer(tx.policy, content, {
     route: route?.name ?? 'none',
-    nonce: needsNonce ? held.nonces.issue(tx.now.monoMs, position) : undefined,
+    nonce: needsNonce ? noncesOf(tx.node).issue(tx.now.monoMs, position) : undefined,
     indexLink: web.target.startsWith('/acme/') && route?.name !== 'directory',
     problem: problemType,
   });

@@ -8,12 +8,13 @@ import { objectionTo } from '../contract/name-constraints.ts';
 import type { Policy } from '../contract/policy.ts';
 import type { Rules } from '../contract/rules.ts';
 import type { Last } from '../crdt/lattice.ts';
+import type { Draft } from '../crdt/record.ts';
 import { DAY_MS } from '../lib/time.ts';
 import { ALONE, type RateKey } from '../object/rates.ts';
 import { registerMember } from '../object/records.ts';
-import type { Draft } from '../runtime/transaction.ts';
 import { type Problem, problem } from '../web/problem.ts';
 import type { Call } from './request.ts';
+import { ratesOf } from './state.ts';
 
 /** Those that count for an account, the closest first. */
 function rulesFor({ rules }: Policy, account: Draft): readonly Rules[] {
@@ -48,11 +49,12 @@ export function ruleAgainst(policy: Policy, account: Draft, name: Identifier): s
  * many authorizations without an order, which count by themselves.
  */
 export function requireRoom(
-  { tx, policy, rates, web }: Call,
+  { tx, policy, web }: Call,
   account: Draft,
   names: readonly Identifier[],
   what: 'orders' | 'authorizations' = 'orders',
 ): void {
+  const rates = ratesOf(tx.node);
   const { rules } = policy;
   if (rules === undefined) return;
   const perAccount = rulesFor(policy, account).find((one) => one.ordersPerHour)?.ordersPerHour;
@@ -81,7 +83,8 @@ export function requireRoom(
 }
 
 /** Throws rateLimited where a client has made its accounts of this hour. */
-export function requireRoomForAccount({ tx, policy, rates, web }: Call): void {
+export function requireRoomForAccount({ tx, policy, web }: Call): void {
+  const rates = ratesOf(tx.node);
   const most = policy.rules?.clientAccountsPerHour;
   if (most === undefined || web.client === undefined) return;
   const ms = rates.waitMs(`registrar ${web.client}`, most, tx.now.monoMs);
@@ -106,10 +109,11 @@ export function requireRoomForKey({ tx, policy }: Call, account: Draft): void {
 
 /** Throws rateLimited where these addresses would get too many challenges, or the account send them. */
 export function requireRoomForMail(
-  { tx, policy: { mail }, rates }: Call,
+  { tx, policy: { mail } }: Call,
   account: Draft,
   names: readonly Identifier[],
 ): void {
+  const rates = ratesOf(tx.node);
   const addresses = names.filter(({ type }) => type === 'email').map(({ value }) => value);
   if (mail === undefined || addresses.length === 0) return;
   const require = (key: RateKey, most: number, wanted: number, what: string): void => {

@@ -5,10 +5,12 @@
 // Invariant: once an order is canceled or has ended, nothing of it is made or shown.
 // Never here: periods (core/object/auto-renewal.ts), which one is in force (star-series.ts), signing.
 
+import type { Transaction } from '../contract/akamu.ts';
 import { issueProblemOf } from '../contract/issuance.ts';
 import { LIMITS } from '../contract/limits.ts';
 import { type CaPolicy, caById, type Policy } from '../contract/policy.ts';
 import { first, valueOf } from '../crdt/lattice.ts';
+import type { Draft } from '../crdt/record.ts';
 import type { JsonObject } from '../lib/json.ts';
 import { formatHttpDate } from '../lib/time.ts';
 import { audit } from '../object/audit-trail.ts';
@@ -22,7 +24,7 @@ import {
   registerMember,
   storedStatus,
 } from '../object/records.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
+import { claimed } from '../runtime/leases.ts';
 import { answer, type Outcome, waitFor } from '../web/answer.ts';
 import { type Problem, problem } from '../web/problem.ts';
 import { cancel, canceledMsOf } from './auto-renewal.ts';
@@ -146,7 +148,7 @@ function notRenewed(found: Found, nowMs: number): Problem {
  * returns what stands against it.
  */
 function renew(
-  { tx, policy, leases }: Call,
+  { tx, policy }: Call,
   order: Draft,
   index: number,
   { id, before }: { readonly id: string; readonly before: string | undefined },
@@ -180,7 +182,7 @@ function renew(
     made: first(at, one),
     status: 'processing',
     csr: first(at, csr),
-    ...leases?.claimed({ kind: 'order', id, fields: {} }, at),
+    ...claimed(tx, { kind: 'order', id, fields: {} }, at),
   };
   const denial = requestCertificate(tx, policy, { kind: 'order', id, fields });
   if (denial !== undefined) return problemFor(denial);

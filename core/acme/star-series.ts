@@ -3,6 +3,9 @@
 // revoked or recalled, for the same period (§3.5), and so does another attempt after one that failed.
 // Invariant: what was replaced never comes back. Never here: having any made (star-certificate.ts).
 
+import type { Transaction } from '../contract/akamu.ts';
+import type { Draft } from '../crdt/record.ts';
+import { standingRecall } from '../object/recall.ts';
 import {
   certificateSpec,
   issuedCertificate,
@@ -11,8 +14,6 @@ import {
   storedStatus,
 } from '../object/records.ts';
 import { REVOCATION_REASONS } from '../object/revocation-reason.ts';
-import { standingRecall } from '../revocation/recall.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
 
 /** After a certificate could not be made; each time twice as long. */
 const RETRY_MS = 60_000;

@@ -1,20 +1,28 @@
-// Takes the server's own audit lines, such as logins and reloads, which change nothing else.
+// The audit module. Other modules append their events with `audit(tx, event)`. This one takes the
+// server's own lines, such as logins and reloads, which change nothing else.
 // Never here: how lines are chained (core/object/audit-trail.ts).
 
+import type { Module, Transaction } from '../contract/akamu.ts';
 import type { AuditCommand } from '../contract/audit-command.ts';
-import type { WebResponse } from '../contract/effect.ts';
 import { LIMITS } from '../contract/limits.ts';
-import { appendLines } from '../object/audit-trail.ts';
-import { done, notReady, refusal } from '../runtime/result.ts';
-import type { Transaction } from '../runtime/transaction.ts';
+import { AUDIT } from '../object/audit-page.ts';
+import { appendLines, audit, flushBacklog } from '../object/audit-trail.ts';
+import { done, refusal } from '../runtime/result.ts';
 
-export function appendAudit(
-  tx: Transaction,
-  unready: string | undefined,
-  { chain, lines, told }: AuditCommand,
-): WebResponse {
-  // The server keeps the lines and tries again.
-  if (unready !== undefined) return notReady(unready);
+export const auditLog = {
+  kinds: [AUDIT],
+  // While the node is not ready, the server keeps the lines and retries.
+  commands: { audit: { run: append } },
+  jobs: {
+    'flush-audit-backlog': {
+      on: ['ready'],
+      run: (tx, page) => (flushBacklog(tx), { ...page, job: 'note-operators' }),
+    },
+  },
+  membershipChanged: audit,
+} satisfies Module;
+
+function append(tx: Transaction, { chain, lines, told }: AuditCommand) {
   // Released versions would reject the page, and with it everything after it.
   if (lines.some((text) => text.length > LIMITS.auditLineLength)) {
     return refusal('too_large', 'an audit log entry is too long', 'shorten the entry');

@@ -1,6 +1,5 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { CaFileCommand } from '../contract/input.ts';
 import { read } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { Rig } from '../testing/rig.ts';

@@ -4,45 +4,40 @@
 // Invariant: nothing here is ever changed or removed; which of it counts, the certificates say.
 // Never here: judging it (server/ca/succession.ts), keys that are not sealed.
 
-import type { WebResponse } from '../contract/effect.ts';
-import type { CaFileCommand } from '../contract/input.ts';
+import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
-import { first, valueOf } from '../crdt/lattice.ts';
+import type { Value } from '../crdt/kind.ts';
+import { field, kind } from '../crdt/kind.ts';
+import { first } from '../crdt/lattice.ts';
 import type { Record } from '../crdt/record.ts';
+import { object, optional, text, time } from '../crdt/shape.ts';
 import { toBase64Url } from '../lib/bytes.ts';
 import { audit } from '../object/audit-trail.ts';
 import { done, refusal } from '../runtime/result.ts';
-import type { Transaction } from '../runtime/transaction.ts';
 
-export interface CaFile {
-  readonly ca: string;
-  readonly atMs: number;
-  readonly pem: string;
-  /** PEM of the issuing key, sealed under the first key of the CA, base64url. */
-  readonly key?: string;
-}
+/** Never deleted. `key` is the PEM of the issuing key, sealed under the CA's first key, in base64url. */
+export const CA_FILE = kind('ca-file', {
+  fields: { made: field.first(object({ ca: text, atMs: time, pem: text, key: optional(text) })) },
+  required: ['made'],
+  isUrgent: true,
+});
 
-/** What a record of the kind `ca-file` holds. */
+export type CaFile = Value<typeof CA_FILE, 'made'>;
+
 export function caFileIn(record: Pick<Record, 'fields'>): CaFile {
-  return valueOf(record.fields['made']) as unknown as CaFile;
+  return CA_FILE.read(record, 'made');
 }
 
-/** Shows an operator what there is, or adds to it. */
-export function administerCaFiles(
-  tx: Transaction,
-  command: CaFileCommand,
-  by?: string,
-): WebResponse {
-  if (command.kind === 'add-ca-file') return add(tx, command, by);
+export function listCaFiles(tx: Transaction, { ca }: Pick<CaFile, 'ca'>) {
   const files = tx.select({ kind: 'ca-file', limit: LIMITS.selectionPage }).map(caFileIn);
-  return done({ files: files.filter(({ ca }) => ca === command.ca).map((file) => ({ ...file })) });
+  return done({ files: files.filter((file) => file.ca === ca) });
 }
 
-function add(
+export function addCaFile(
   tx: Transaction,
-  { ca, pem, key }: Extract<CaFileCommand, { kind: 'add-ca-file' }>,
+  { ca, pem, key }: Pick<CaFile, 'ca' | 'pem' | 'key'>,
   by: string | undefined,
-): WebResponse {
+) {
   if (pem.length + (key?.length ?? 0) > LIMITS.caFileLength) {
     return refusal(
       'too_large',

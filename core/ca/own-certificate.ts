@@ -2,23 +2,25 @@
 // down like all others, so that an operator finds them, revokes them and has them on the list.
 // Invariant: no account can order, renew, download or revoke one of these.
 
-import type { WebResponse } from '../contract/effect.ts';
-import type { OwnCertificateCommand } from '../contract/input.ts';
+import type { Transaction } from '../contract/akamu.ts';
+import type { Identifier } from '../contract/identifier.ts';
+import type { IssuedCertificate } from '../contract/issuance.ts';
 import { first } from '../crdt/lattice.ts';
 import { audit } from '../object/audit-trail.ts';
-import { done, notReady } from '../runtime/result.ts';
-import type { Transaction } from '../runtime/transaction.ts';
+import { SERVER } from '../object/records.ts';
+import { done } from '../runtime/result.ts';
 
-/** Stands where the account of a client would; no account has such an id. */
-export const SERVER = 'server';
+export interface OwnCertificateCommand {
+  readonly ca: string;
+  readonly order: string;
+  readonly identifiers: readonly Identifier[];
+  readonly certificate: IssuedCertificate;
+}
 
-/** Writes down what was issued. `unready`: why this node does not serve yet, if it does not. */
 export function recordOwnCertificate(
   tx: Transaction,
-  unready: string | undefined,
   { ca, order, identifiers, certificate }: OwnCertificateCommand,
-): WebResponse {
-  if (unready !== undefined) return notReady(unready);
+) {
   const { serial, ...issued } = certificate;
   const names = identifiers.map(({ type, value }) => ({ type, value }));
   const made = { ca, order, account: SERVER, identifiers: names, ...issued };

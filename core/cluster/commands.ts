@@ -2,63 +2,37 @@
 // for ever. Invariant: looking changes nothing; every refusal names a way on.
 // Never here: who may ask, how it is printed.
 
-import type { WebResponse } from '../contract/effect.ts';
-import type { ClusterCommand } from '../contract/input.ts';
+import type { Context, Transaction } from '../contract/akamu.ts';
 import { digestFrom } from '../crdt/digest.ts';
 import { compareDay, type ReplicaState, vectorOf } from '../crdt/replica.ts';
 import type { VersionVector } from '../crdt/version-vector.ts';
 import { type NodeDescriptor, readDescriptor } from '../gossip/descriptor.ts';
 import type { Gossip } from '../gossip/gossip.ts';
-import { refusalOf, register } from '../gossip/handshake.ts';
-import type { Membership } from '../gossip/membership.ts';
-import type { JsonObject } from '../lib/json.ts';
+import { rejectionOf, storedDescriptor } from '../gossip/handshake.ts';
+import type { MembershipView } from '../gossip/membership.ts';
 import { audit } from '../object/audit-trail.ts';
 import { done, refusal } from '../runtime/result.ts';
-import type { Transaction } from '../runtime/transaction.ts';
-import { announceRotation, mayRotate } from './rotation.ts';
+import { callsOf } from './forwarding.ts';
 
 /** The error for any cluster command in single-node mode. */
-export const SINGLE_NODE: WebResponse = refusal(
+export const SINGLE_NODE = refusal(
   'not_enabled',
   'this node is in single-node mode',
   'to form a cluster, add a [gossip] section to the config file and restart',
 );
 
-/** Carries out a command. `unready`: why this node does not serve, if it does not. */
-export function administer(
-  tx: Transaction,
-  cluster: Gossip | undefined,
-  unready: string | undefined,
-  command: ClusterCommand,
-  by?: string,
-): WebResponse {
-  if (cluster === undefined) return SINGLE_NODE;
-  if (cluster.membership.isRemoved && (command.kind === 'register' || command.kind === 'remove')) {
-    return refusal(
-      'conflict',
-      'this node was removed from the cluster',
-      'run the command on a current member',
-    );
-  }
-  switch (command.kind) {
-    case 'status':
-      return done(clusterStatus(tx, cluster, unready));
-    case 'register':
-      return registerNode(tx, cluster, command.descriptor, by);
-    case 'remove':
-      return removeNode(tx, cluster, command.node, by);
-    case 'may-rotate':
-      return mayRotate(tx, cluster, command.isOutdated === true);
-    case 'rotated':
-      return announceRotation(tx, cluster, command.descriptor, by);
-  }
-}
+const REMOVED = refusal(
+  'conflict',
+  'this node was removed from the cluster',
+  'run the command on a current member',
+);
 
-function clusterStatus(tx: Transaction, cluster: Gossip, unready: string | undefined): JsonObject {
-  const { membership, errands, leases } = cluster;
+export function clusterStatus(tx: Transaction, cluster: Gossip) {
+  const { membership } = cluster;
+  const { unready } = tx;
   const state = tx.replica;
   const day = compareDay(state);
-  return {
+  return done({
     node: membership.self.node,
     url: membership.self.url,
     incarnation: incarnationOf(state.origin),
@@ -73,12 +47,12 @@ function clusterStatus(tx: Transaction, cluster: Gossip, unready: string | undef
     /** Configured URLs at which no node has been met since the start, and that no member has. */
     strangers: membership.unidentified.filter((url) => !isOfMember(membership, url)),
     removed: [...membership.removed].sort(),
-    leases: leases.size,
-    redemptions: errands,
-  };
+    leases: tx.node.leases!.size,
+    redemptions: callsOf(tx.node).size,
+  });
 }
 
-function isOfMember(membership: Membership, url: string): boolean {
+function isOfMember(membership: MembershipView, url: string): boolean {
   const members = [...membership.members.values()];
   return members.some(({ node, url: own }) => own === url || membership.urlOf(node) === url);
 }
@@ -88,9 +62,9 @@ function memberStatus(
   cluster: Gossip,
   state: ReplicaState,
   { node }: NodeDescriptor,
-): JsonObject {
+) {
   const { membership, rounds } = cluster;
-  const { answeredMonoMs, agrees, origin } = cluster.factsOf(node);
+  const { answeredMonoMs, agrees, origin } = cluster.peers.statusOf(node);
   const seen = rounds.seenBy(node);
   const ours = vectorOf(state);
   const reachable = answeredMonoMs === undefined ? null : rounds.isReachable(node);
@@ -107,12 +81,14 @@ function memberStatus(
     lagEvents: seen === undefined ? null : { there: lag(ours, seen), here: lag(seen, ours) },
     digest: agrees === false ? 'different' : isEqual ? 'equal' : 'unknown',
     incarnation: origin === undefined ? null : incarnationOf(origin),
-  };
+  } as const;
 }
 
 /** Events of which this node knows, from a member, and that it has not merged; by node id. */
-export function lags({ membership, rounds }: Gossip, state: ReplicaState): Map<string, number> {
-  const ours = vectorOf(state);
+export function lags({ gossip, replica }: Context): Map<string, number> {
+  if (gossip === undefined) return new Map();
+  const { membership, rounds } = gossip;
+  const ours = vectorOf(replica);
   const nodes = [...membership.members.keys()];
   return new Map(nodes.map((node) => [node, lag(rounds.seenBy(node) ?? ours, ours)]));
 }
@@ -124,14 +100,15 @@ function lag(all: VersionVector, seen: VersionVector): number {
   return events;
 }
 
-function registerNode(
+export function registerNode(
   tx: Transaction,
   { membership }: Gossip,
-  json: unknown,
+  { descriptor: json }: { readonly descriptor: NodeDescriptor },
   by: string | undefined,
-): WebResponse {
+) {
+  if (membership.isRemoved) return REMOVED;
   const descriptor = readDescriptor(json);
-  const fault = refusalOf(tx, membership, descriptor);
+  const fault = rejectionOf(tx, membership, descriptor);
   if (descriptor === undefined || fault !== undefined) {
     const fix =
       'check the output of akamu node identity on that node; a removed node ID cannot be reused';
@@ -140,23 +117,25 @@ function registerNode(
   if (descriptor.node === membership.self.node) {
     return refusal('conflict', 'a node cannot register itself', 'run the command on another node');
   }
-  if (!register(tx, descriptor)) {
+  if ((storedDescriptor(tx, descriptor.node)?.madeMs ?? 0) > descriptor.madeMs) {
     return refusal(
       'conflict',
       'the cluster already has newer keys for that node',
       'export its identity again with: akamu node identity --json',
     );
   }
+  tx.gossip({ kind: 'register', descriptor });
   audit(tx, { kind: 'node-registered', node: descriptor.node, url: descriptor.url, by });
   return done({ node: descriptor.node, status: 'member' });
 }
 
-function removeNode(
+export function removeNode(
   tx: Transaction,
   { membership }: Gossip,
-  node: string,
+  { node }: { readonly node: string },
   by: string | undefined,
-): WebResponse {
+) {
+  if (membership.isRemoved) return REMOVED;
   if (node === membership.self.node) {
     return refusal('conflict', 'a node cannot remove itself', 'run the command on another node');
   }

@@ -15,8 +15,9 @@
 // Invariant: a request is handed on twice at most, to the maker only after its nonce was spent, and
 // never to a node that was silent and has not been heard again.
 
+import type { Context, Transaction } from '../contract/akamu.ts';
 import type { Relayed } from '../contract/effect.ts';
-import type { Input, WebRequest } from '../contract/input.ts';
+import type { InputOf, WebRequest } from '../contract/input.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { RecordKey } from '../crdt/record.ts';
 import { covers, EMPTY_VECTOR } from '../crdt/version-vector.ts';
@@ -24,12 +25,33 @@ import { issuerOf } from '../gossip/descriptor.ts';
 import type { Gossip } from '../gossip/gossip.ts';
 import { toHex } from '../lib/bytes.ts';
 import { taggedIn, tagOf } from '../object/creator.ts';
-import type { Forwarding, Transaction } from '../runtime/transaction.ts';
+import { slot } from '../runtime/context.ts';
+import type { Memory } from '../runtime/transaction.ts';
 import { isPostAsGet, type OuterJws, parseOuter } from '../web/jws.ts';
-import type { NonceBook } from '../web/nonce.ts';
+import { noncesOf } from '../web/nonce.ts';
 import { Problem, problem } from '../web/problem.ts';
 
-export type ClientRequest = Extract<Input, { kind: 'request' }>;
+export type ClientRequest = InputOf<'request'>;
+type News = InputOf<'relayed' | 'unrelayed' | 'redeemed' | 'unredeemed'>;
+
+/** Which node serves the request: `to`, or this one, perhaps in place of the object's creator. */
+type Forwarding =
+  | { readonly to: string; readonly isSpent: boolean }
+  | { readonly to?: undefined; readonly isInstead: boolean };
+
+/** What a request remembers between its attempts. */
+interface Progress {
+  jws?: OuterJws;
+  forwarding?: Forwarding;
+  /** The outcome of its last call to a peer. */
+  news?: News;
+  /** Its nonce was spent by another node, or here before it was forwarded. */
+  isNonceSpent?: boolean;
+}
+
+export const progressOf = slot((_: Memory): Progress => ({}));
+/** The requests that have a call to a peer in flight. */
+export const callsOf = slot((_: Context) => new Map<string, Progress>());
 
 /** Its answer is to come, or has come, or is not for this node to give; undefined: it is served here. */
 export type Elsewhere =
@@ -44,63 +66,63 @@ const NO_ANSWER = 'the node that issued this nonce is unreachable';
 /** Hands a request on where another node is to answer it. Throws the problem if none can. */
 export function relay(
   tx: Transaction,
-  nonces: NonceBook,
   cluster: Gossip,
   input: ClientRequest,
 ): Elsewhere | undefined {
-  const { journey } = tx.memory;
-  if (journey === undefined) return begin(tx, nonces, cluster, input);
-  return journey.to === undefined ? undefined : conclude(tx, cluster, journey, input.web);
+  const { forwarding } = progressOf(tx.memory);
+  if (forwarding === undefined) return begin(tx, cluster, input);
+  return forwarding.to === undefined ? undefined : conclude(tx, cluster, forwarding, input.web);
 }
 
-/** What a request waits for that has gone to another node, or has its nonce asked about there. */
-export function newsKey(request: number): RecordKey {
-  return { kind: 'news', id: String(request) };
+/** Registers a call to a peer. Returns what the request waits for. */
+export function awaitCall(tx: Transaction, call: 'relay' | 'redeem', request: number) {
+  const id = `${call} ${request}`;
+  callsOf(tx.node).set(id, progressOf(tx.memory));
+  return { kind: 'wait', key: { kind: 'call', id }, ms: LIMITS.relayMs } as const;
 }
 
-/** A request that was handed on has its answer, or will get none. */
-export function hearOf(
-  tx: Transaction,
-  cluster: Gossip,
-  news: Extract<Input, { kind: 'relayed' | 'unrelayed' }>,
-): void {
-  if (news.kind === 'relayed') cluster.heard(news.from, tx.now.monoMs);
-  else if (news.why === 'not understood') cluster.noteOlder(news.peer);
-  else if (news.why !== 'yours') cluster.noteSilence(news.peer);
-  tx.notify(newsKey(news.request));
+/** Hands the outcome of a call to its request. */
+export function endCall(tx: Transaction, call: 'relay' | 'redeem', news: News): void {
+  const [calls, id] = [callsOf(tx.node), `${call} ${news.request}`];
+  const progress = calls.get(id);
+  if (progress !== undefined) progress.news = news;
+  calls.delete(id);
+  tx.notify({ kind: 'call', id });
 }
 
-function begin(
-  tx: Transaction,
-  nonces: NonceBook,
-  cluster: Gossip,
-  input: ClientRequest,
-): Elsewhere | undefined {
-  const { memory } = tx;
+export function receiveForwarded(tx: Transaction, news: InputOf<'relayed' | 'unrelayed'>): void {
+  if (news.kind === 'unrelayed' && news.why !== 'yours') {
+    tx.gossip({ kind: news.why === 'not understood' ? 'legacy' : 'unresponsive', peer: news.peer });
+  }
+  endCall(tx, 'relay', news);
+}
+
+function begin(tx: Transaction, cluster: Gossip, input: ClientRequest): Elsewhere | undefined {
+  const [progress, nonces] = [progressOf(tx.memory), noncesOf(tx.node)];
   const { web, via } = input;
   const jws = outerOf(tx, web);
   const nonce = jws && nonces.read(jws.nonce, tx.now.monoMs);
   const maker = nonce?.ok && !via?.isSpent ? makerOf(tx, cluster, web) : undefined;
-  memory.journey = { isInstead: maker !== undefined };
+  progress.forwarding = { isInstead: maker !== undefined };
   if (nonce === undefined) return undefined;
   if (nonce.ok) {
     const isBackThere = maker !== undefined && maker === via?.from;
-    if (maker === undefined || !(isBackThere || cluster.takesRequests(maker))) return undefined;
+    if (maker === undefined || !(isBackThere || cluster.peers.isAvailable(maker))) return undefined;
     nonces.spend(nonce.counter);
     if (isBackThere) return { kind: 'yours' };
-    memory.isNonceSpent = true;
+    progress.isNonceSpent = true;
     return send(tx, cluster, input, maker, true);
   }
   if (nonce.issuer === undefined) return undefined;
   if (via !== undefined) {
     // Whoever says that a nonce is spent has to be the one who made it.
-    memory.isNonceSpent = via.isSpent && nonce.issuer === toHex(issuerOf(via.from));
-    if (memory.isNonceSpent) return undefined;
+    progress.isNonceSpent = via.isSpent && nonce.issuer === toHex(issuerOf(via.from));
+    if (progress.isNonceSpent) return undefined;
     throw problem('badNonce', 'this nonce was forwarded to a node that did not issue it');
   }
   const issuer = cluster.membership.withIssuer(nonce.issuer);
-  if (issuer === undefined || cluster.isLegacy(issuer)) return undefined;
-  if (!cluster.takesRequests(issuer)) throw problem('badNonce', NO_ANSWER);
+  if (issuer === undefined || cluster.peers.isLegacy(issuer)) return undefined;
+  if (!cluster.peers.isAvailable(issuer)) throw problem('badNonce', NO_ANSWER);
   return send(tx, cluster, input, issuer, false);
 }
 
@@ -111,7 +133,7 @@ function outerOf(tx: Transaction, web: WebRequest): OuterJws | undefined {
   if (!mayTravel || typeof body !== 'string') return undefined;
   try {
     const jws = parseOuter(body);
-    tx.memory.note = { jws };
+    progressOf(tx.memory).jws = jws;
     return jws;
   } catch (error) {
     // It is refused where it came.
@@ -129,7 +151,7 @@ function makerOf(tx: Transaction, cluster: Gossip, { target }: WebRequest): stri
   const { tag, key } = taggedIn(target) ?? {};
   if (key === undefined || tag === tagOf(membership.self.node)) return undefined;
   const maker = membership.peers.find((peer) => tagOf(peer) === tag);
-  if (maker === undefined || cluster.isLegacy(maker)) return undefined;
+  if (maker === undefined || cluster.peers.isLegacy(maker)) return undefined;
   const dot = tx.stored(key)?.dot;
   if (dot === undefined || dot.origin.startsWith(`${maker}.`)) return maker;
   return covers(rounds.seenBy(maker) ?? EMPTY_VECTOR, dot) ? maker : undefined;
@@ -150,14 +172,13 @@ function send(
   peer: string,
   isSpent: boolean,
 ): Elsewhere {
-  cluster.errands++;
   const url = cluster.membership.urlOf(peer);
   const { target, client } = web;
   const from = client === undefined ? {} : { client };
   const body = String(web.body);
   tx.emit({ kind: 'relay', request, peer, url, target, body, isSpent, ...from });
-  tx.memory.journey = { to: peer, isSpent };
-  return { kind: 'wait', key: newsKey(request), ms: LIMITS.relayMs };
+  progressOf(tx.memory).forwarding = { to: peer, isSpent };
+  return awaitCall(tx, 'relay', request);
 }
 
 function conclude(
@@ -166,9 +187,9 @@ function conclude(
   { isSpent }: Extract<Forwarding, { readonly to: string }>,
   web: WebRequest,
 ): Elsewhere | undefined {
-  const { memory } = tx;
-  const { news, note } = memory;
-  memory.waited = false;
+  const progress = progressOf(tx.memory);
+  const { news, jws } = progress;
+  tx.memory.waited = false;
   if (news?.kind === 'relayed') {
     const isLacking = news.answer.status === 404 || news.answer.status === 503;
     if (isLacking && isKnownHereAlone(tx, cluster, web)) {
@@ -181,15 +202,15 @@ function conclude(
     return { kind: 'relayed', from: news.from, answer: news.answer };
   }
   const why = news?.kind === 'unrelayed' ? news.why : 'lost';
-  memory.journey = { isInstead: isSpent };
+  progress.forwarding = { isInstead: isSpent };
   if (why === 'yours') {
     tx.mark('a request came back to the maker of its object');
-    memory.isNonceSpent = true;
+    progress.isNonceSpent = true;
     return undefined;
   }
   if (isSpent) tx.mark('a request was served in the place of the maker');
   if (isSpent || why === 'not understood') return undefined;
-  const isOnce = ONCE.test(web.target) && !isPostAsGet((note as { readonly jws: OuterJws }).jws);
+  const isOnce = ONCE.test(web.target) && !isPostAsGet(jws!);
   if (why === 'not taken' || !isOnce) throw problem('badNonce', NO_ANSWER);
   throw problem(
     'serverInternal',

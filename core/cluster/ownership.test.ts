@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Effect } from '../contract/effect.ts';
-import { OWNERSHIP_TTL_MS, ownerOf } from '../lease/leases.ts';
+import { leaseOf, OWNERSHIP_TTL_MS } from '../lease/leases.ts';
 import { registerMember, storedStatus } from '../object/records.ts';
 import { ATTEMPT } from '../testing/attempt.ts';
 import { Client, type JsonBody, path, type Reply, read } from '../testing/client.ts';
@@ -89,7 +89,7 @@ test('upstream failure 20: a CSR that is refused leaves no claim, and the next o
   refused(client.post(path(order['finalize']), { csr }), 'badCSR', /do not match the order/);
   cluster.run(1);
   for (const node of NAMES) {
-    assert.is(ownerOf(cluster.rig(node).record('order', id)), undefined);
+    assert.is(leaseOf(cluster.rig(node).record('order', id)), undefined);
   }
   client.rig = cluster.rig('b');
   assert.is(client.finalize(order).body['status'], 'valid');
@@ -147,7 +147,7 @@ test('the probe of a node that died is taken over by one node, not before the le
   assert.equal(others, []);
   assert.equal(counts(made, 'validate'), { [taker!]: 1 });
   for (const node of ['b', 'c']) {
-    const owner = ownerOf(cluster.rig(node).record('authorization', authorization))!;
+    const owner = leaseOf(cluster.rig(node).record('authorization', authorization))!;
     assert.equal([owner.epoch, owner.node], [2, taker]);
   }
   const line = cluster.rig(taker!).logs.find(({ message }) => message.startsWith('took over'))!;
@@ -211,7 +211,7 @@ test('a result that comes after the work was taken over changes nothing', () => 
   cluster.run(UNTIL_TAKEN);
   cluster.heal();
   cluster.run(25);
-  const owner = ownerOf(cluster.rig('a').record('authorization', authorization))!;
+  const owner = leaseOf(cluster.rig('a').record('authorization', authorization))!;
   const loser = owner.node === 'a' ? 'b' : 'a';
   const late = { kind: 'validated', authorization, attempt: ATTEMPT } as const;
   const result = { ok: false, problem: 'connection', detail: 'too late' } as const;
@@ -291,7 +291,7 @@ test('two CSRs on two sides: the order ends with one CSR and the certificate mad
   for (const node of NAMES) {
     const record = cluster.rig(node).record('order', id);
     const csr = String(registerMember(record, 'csr', 'csr'));
-    assert.is(ownerOf(record)!.node, 'a', 'the earlier claim stands');
+    assert.is(leaseOf(record)!.node, 'a', 'the earlier claim stands');
     assert.is(csr, encodeCsr({ names: order['identifiers'], spkiHash: 'key-one' }));
     const serial = String(registerMember(record, 'certificate', 'serial'));
     const { made: certificate } = cluster.rig(node).record('certificate', serial).fields;
@@ -313,7 +313,7 @@ test('a node that starts again goes on with its own work at once, with that of o
   assert.equal(counts(made, 'validate'), { a: 1 });
   assert.is(cluster.rig('b').node.gauges.leases, 1);
   cluster.run(1);
-  const owner = ownerOf(cluster.rig('c').record('authorization', authorization))!;
+  const owner = leaseOf(cluster.rig('c').record('authorization', authorization))!;
   assert.equal([owner.epoch, owner.node, owner.renewals], [1, 'a', 1]);
   cluster.run(OWNERSHIP_TTL_MS / 1000 - 5);
   assert.equal(takers(made), [], 'the lease is counted from its renewal');
@@ -324,7 +324,7 @@ test('a node that works alone claims nothing', () => {
   const { pem } = Client.registered(rig).certificate(['a.example.com']);
   assert.match(pem, 'BEGIN CERTIFICATE');
   const work = [...rig.database.values()].filter(({ kind }) => /^(order|auth)/.test(kind));
-  assert.equal(work.map(ownerOf), [undefined, undefined]);
+  assert.equal(work.map(leaseOf), [undefined, undefined]);
   assert.is(rig.node.gauges.leases, 0);
 });
 

@@ -8,6 +8,7 @@ import { replicaFrom } from '../crdt/metadata.ts';
 import type { Record } from '../crdt/record.ts';
 import { fromBase64Url } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
+import { SCHEMA } from '../modules.ts';
 import { Client, path } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { EMPTY_PAGE } from '../testing/empty-page.ts';
@@ -116,8 +117,11 @@ function tell(rig: Rig, records: readonly Json[]): void {
 function live({ cluster, client, targets }: World): void {
   const before = cluster.rig('a');
   for (const record of before.database.values()) rowOf(record);
-  assert.ok(replicaFrom(before.facts, 'boot') !== undefined);
-  assert.ok('origin' in (replicaFrom(before.facts, 'boot') ?? {}), 'facts that can be read');
+  assert.ok(replicaFrom(SCHEMA, before.facts, 'boot') !== undefined);
+  assert.ok(
+    'origin' in (replicaFrom(SCHEMA, before.facts, 'boot') ?? {}),
+    'facts that can be read',
+  );
   const { database, facts } = before;
   cluster.restart('a', { database, facts });
   const rig = cluster.rig('a');

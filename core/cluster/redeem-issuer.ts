@@ -1,68 +1,37 @@
-// What the issuer of nonces does for a node of an older version that has got them: each is spent once.
-// Invariant: of a nonce `spent` is said once, however often the input is run, and never when it was
-// spent before.
-// Never here: the asker's side (redeem.ts).
+// Spends this node's nonces on behalf of a legacy peer that received them, and sends it what it lacks.
+// Invariant: a nonce is reported as `spent` at most once, however often the input is run.
+// Never here: the other side (redeem.ts).
 
-import type { Input } from '../contract/input.ts';
+import type { Transaction } from '../contract/akamu.ts';
+import type { InputOf } from '../contract/input.ts';
 import { LIMITS } from '../contract/limits.ts';
-import { decodeRequest, encodeDelta } from '../crdt/delta.ts';
-import { serve } from '../crdt/serve.ts';
-import type { Gossip, PeerResult } from '../gossip/gossip.ts';
-import { LOST, viewOf } from '../gossip/session.ts';
-import { IN_FULL } from '../gossip/vector-codec.ts';
 import type { Json } from '../lib/json.ts';
-import type { Transaction } from '../runtime/transaction.ts';
-import type { NonceBook } from '../web/nonce.ts';
+import { slot } from '../runtime/context.ts';
+import type { Memory } from '../runtime/transaction.ts';
+import { noncesOf } from '../web/nonce.ts';
 
-type Asked = Extract<Input, { kind: 'redeem-asked' }>;
+const verdictsOf = slot((_: Memory): Json[] => []);
 
-/** What this node says of a nonce of its own. */
-interface Spent {
-  readonly verdict: string;
-  /** How far the asker has to be before it goes on. */
-  readonly upTo: Json;
-}
-
-/**
- * Spends the nonces, and tells the asker what it lacks. What it says of itself is heard like any ask,
- * so that nobody hands it again what it has.
- */
 export function answerRedemption(
   tx: Transaction,
-  { page: pageLimits, membership, vocabularies }: Gossip,
-  nonces: NonceBook,
-  asked: Asked,
-): PeerResult | undefined {
-  const { exchange, from, ask: json } = asked;
-  if (membership.isRemoved || membership.removed.has(from)) return undefined;
-  // Once, however often this has to be run for the rows of the page.
-  const spent = (tx.memory.note ??= asked.nonces.map((nonce) => {
-    return spend(tx, nonces, nonce);
-  })) as readonly Spent[];
-  const verdicts = spent as unknown as Json;
-  const vocabulary = vocabularies.of(from);
-  const listener = vocabulary.listen(tx.primitives.sha256);
-  const ask = decodeRequest(json, listener);
-  const limits = {
-    records: Math.min(pageLimits.records, LIMITS.redemptionRecords),
-    bytes: Math.min(pageLimits.bytes, LIMITS.redemptionBytes),
-  };
-  const page = ask && serve(tx.instant, viewOf(tx), { ...ask, scan: null }, limits);
-  const speech = vocabulary.speech(tx.primitives.sha256, listener.named);
-  const said = listener.isLost ? IN_FULL : page ? encodeDelta(page, speech) : null;
-  tx.emit({ kind: 'reply', exchange, page: { verdicts, page: said } });
-  const peer = { name: from, isAnswer: false };
-  if (listener.isLost) return { ...LOST, ...peer };
-  if (ask === undefined) return undefined;
-  const { vector: seen, clockMs, origin } = ask;
-  return { seen, clockMs, origin: origin ?? undefined, followUp: 'rest', ...peer };
+  { exchange, from, nonces, ask }: InputOf<'redeem-asked'>,
+): void {
+  const { membership } = tx.node.gossip ?? {};
+  if (membership === undefined || membership.isRemoved || membership.removed.has(from)) return;
+  const verdicts = verdictsOf(tx.memory);
+  if (tx.memory.isFirstAttempt) verdicts.push(...nonces.map((nonce) => spend(tx, nonce)));
+  const limits = { records: LIMITS.redemptionRecords, bytes: LIMITS.redemptionBytes };
+  const page = tx.gossip({ kind: 'piggyback-request', from, ask, limits })!;
+  tx.emit({ kind: 'reply', exchange, page: { verdicts, page } });
 }
 
-function spend(tx: Transaction, nonces: NonceBook, nonce: string): Spent {
-  const reading = nonces.read(nonce, tx.now.monoMs);
+/** `upTo` is the last write that the peer must have before it serves the request. */
+function spend({ node, now, replica }: Transaction, nonce: string): Json {
+  const nonces = noncesOf(node);
+  const reading = nonces.read(nonce, now.monoMs);
   if (!reading.ok) return { verdict: reading.reason, upTo: null };
   nonces.spend(reading.counter);
-  // A write that came to nothing was counted ahead, and made no event.
-  const seq = Math.min(nonces.positionOf(nonce), tx.replica.seq);
-  return { verdict: 'spent', upTo: seq === 0 ? null : [tx.replica.origin, seq] };
+  // The position counts writes that turned out to change nothing.
+  const seq = Math.min(nonces.positionOf(nonce), replica.seq);
+  return { verdict: 'spent', upTo: seq === 0 ? null : [replica.origin, seq] };
 }

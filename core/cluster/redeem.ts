@@ -4,19 +4,19 @@
 // Invariant: a request runs only after the issuer said `spent`.
 // Never here: the issuer's side (spend.ts), what a nonce looks like (web/nonce.ts), transport.
 
-import type { Input } from '../contract/input.ts';
+import type { Transaction } from '../contract/akamu.ts';
+import type { InputOf } from '../contract/input.ts';
 import { LIMITS } from '../contract/limits.ts';
-import { encodeRequest } from '../crdt/delta.ts';
-import { syncRequest } from '../crdt/receive.ts';
 import type { Dot, RecordKey } from '../crdt/record.ts';
 import { vectorOf } from '../crdt/replica.ts';
 import { covers, isOrigin, isSeq } from '../crdt/version-vector.ts';
-import type { Gossip, PeerResult } from '../gossip/gossip.ts';
-import { takePage } from '../gossip/session.ts';
+import type { Gossip } from '../gossip/gossip.ts';
 import { isJsonObject, type Json } from '../lib/json.ts';
-import type { Transaction } from '../runtime/transaction.ts';
+import { slot } from '../runtime/context.ts';
+import { syncKey } from '../runtime/node.ts';
+import type { Memory } from '../runtime/transaction.ts';
 import { problem } from '../web/problem.ts';
-import { newsKey } from './forwarding.ts';
+import { awaitCall, endCall, progressOf } from './forwarding.ts';
 
 interface Wait {
   readonly kind: 'wait';
@@ -24,52 +24,60 @@ interface Wait {
   readonly ms: number;
 }
 
+/** The request runs once this node has the issuer's write `upTo`, or on timeout. */
+interface Spent {
+  readonly issuer: string;
+  readonly upTo: Dot | null;
+  readonly untilMonoMs: number;
+}
+
+const stateOf = slot((_: Memory): { redemption?: 'asked' | Spent | 'done' } => ({}));
+
 /** Has a request's nonce spent by its issuer. Returns what to wait for; throws badNonce. */
 export function redeem(
   tx: Transaction,
   cluster: Gossip,
+  request: number,
   nonce: string,
   issuer: string,
 ): Wait | undefined {
   const { memory } = tx;
-  const { redemption, waited } = memory;
+  const [state, { waited }] = [stateOf(memory), memory];
+  const { redemption } = state;
   if (redemption === 'done') return undefined;
-  if (redemption === undefined) return ask(tx, cluster, nonce, issuer);
+  if (redemption === undefined) return ask(tx, cluster, request, nonce, issuer);
   memory.waited = false;
   const awaited = redemption === 'asked' ? verdictOf(tx) : redemption;
-  memory.redemption = awaited;
+  state.redemption = awaited;
   const { upTo, untilMonoMs } = awaited;
   const isHere = upTo === null || covers(vectorOf(tx.replica), upTo);
   const leftMs = untilMonoMs - tx.now.monoMs;
   const isPatient = redemption === 'asked' || !waited;
   if (!isHere && isPatient && leftMs > 0) {
-    return { kind: 'wait', key: toldKey(awaited.issuer), ms: leftMs };
+    return { kind: 'wait', key: syncKey(awaited.issuer), ms: leftMs };
   }
-  memory.redemption = 'done';
+  state.redemption = 'done';
   return undefined;
 }
 
-function ask(tx: Transaction, cluster: Gossip, nonce: string, issuer: string): Wait {
-  const { membership, vocabularies } = cluster;
-  const { request = 0 } = tx.memory;
+function ask(
+  tx: Transaction,
+  { membership }: Gossip,
+  request: number,
+  nonce: string,
+  issuer: string,
+): Wait {
   const peer = membership.withIssuer(issuer);
   if (peer === undefined) throw problem('badNonce', 'the node that issued this nonce is unknown');
-  cluster.errands++;
-  // As in a round, but for the fetch from this peer that may be under way.
-  const speech = vocabularies.of(peer).speech(tx.primitives.sha256);
-  const ask = encodeRequest(syncRequest(tx.replica, ''), speech);
+  const ask = tx.gossip({ kind: 'piggyback-start', peer })!;
   tx.emit({ kind: 'redeem', request, peer, url: membership.urlOf(peer), nonce, ask });
-  tx.memory.redemption = 'asked';
-  return { kind: 'wait', key: newsKey(request), ms: LIMITS.relayMs };
+  stateOf(tx.memory).redemption = 'asked';
+  return awaitCall(tx, 'redeem', request);
 }
 
 /** What the issuer has said of the nonce. */
-function verdictOf(tx: Transaction): {
-  readonly issuer: string;
-  readonly upTo: Dot | null;
-  readonly untilMonoMs: number;
-} {
-  const { news } = tx.memory;
+function verdictOf(tx: Transaction): Spent {
+  const { news } = progressOf(tx.memory);
   if (news?.kind !== 'redeemed') {
     throw problem('badNonce', 'the node that issued this nonce is unreachable');
   }
@@ -80,28 +88,15 @@ function verdictOf(tx: Transaction): {
   return { issuer: news.from, upTo: said.upTo, untilMonoMs };
 }
 
-/** Merges what the issuer has sent along, and lets the request run on. */
-export function takeRedemption(
-  tx: Transaction,
-  cluster: Gossip,
-  { request, from, answer }: Extract<Input, { kind: 'redeemed' }>,
-): PeerResult | undefined {
-  tx.notify(newsKey(request));
-  const page = readAnswer(answer)?.page;
-  if (page === undefined) {
+/** Merges the delta that the issuer has sent along, and lets the request continue. */
+export function receiveRedemption(tx: Transaction, news: InputOf<'redeemed' | 'unredeemed'>): void {
+  endCall(tx, 'redeem', news);
+  if (news.kind === 'unredeemed') return;
+  const { from } = news;
+  const page = readAnswer(news.answer)?.page;
+  if (page === undefined)
     tx.log('warn', 'gossip', 'peer sent an invalid nonce response', { peer: from });
-  }
-  if (page == null) return undefined;
-  const exchanged = takePage(tx, cluster, from, page);
-  if (exchanged.followUp === 'refuse') {
-    tx.log('warn', 'gossip', 'peer sent invalid records with a nonce', { peer: from });
-  }
-  return { ...exchanged, name: from, isAnswer: false };
-}
-
-/** What requests wait for that need more of a peer's events: its next answer. */
-export function toldKey(peer: string): RecordKey {
-  return { kind: 'told', id: peer };
+  else if (page !== null) tx.gossip({ kind: 'piggyback-response', from, page });
 }
 
 /** The reason comes from a peer and goes to a client: short, and of plain characters. */

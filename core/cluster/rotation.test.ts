@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Command } from '../contract/input.ts';
 import type { NodeDescriptor } from '../gossip/descriptor.ts';
+import type { Command } from '../modules.ts';
 import { Client, type JsonBody, read } from '../testing/client.ts';
 import { Cluster, descriptorOf } from '../testing/cluster.ts';
 import { Rig } from '../testing/rig.ts';

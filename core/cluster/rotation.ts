@@ -6,13 +6,11 @@
 // (`doubt` in core/gossip/membership.ts), or the node that has started is told who calls
 // (`callPeer` in core/gossip/session.ts), which takes no key.
 
-import type { WebResponse } from '../contract/effect.ts';
+import type { Transaction } from '../contract/akamu.ts';
 import { covers } from '../crdt/version-vector.ts';
 import type { NodeDescriptor } from '../gossip/descriptor.ts';
 import type { Gossip } from '../gossip/gossip.ts';
-import { announce, announcementOf } from '../gossip/handshake.ts';
 import { done, refusal } from '../runtime/result.ts';
-import type { Transaction } from '../runtime/transaction.ts';
 
 /** Members that a refusal names. */
 const MAX_NAMED = 5;
@@ -21,7 +19,11 @@ const MAX_NAMED = 5;
  * Whether this node may replace its key now. It need not serve. One whose database is older than its
  * last rotation understands nobody before it has rotated, and so need not wait for anybody.
  */
-export function mayRotate(tx: Transaction, cluster: Gossip, isOutdated: boolean): WebResponse {
+export function mayRotate(
+  tx: Transaction,
+  cluster: Gossip,
+  { isOutdated }: { readonly isOutdated?: boolean },
+) {
   const { membership } = cluster;
   if (membership.isRemoved) {
     const fix = 'to rejoin, start it with an empty database, which also gives it new keys';
@@ -42,19 +44,17 @@ export function mayRotate(tx: Transaction, cluster: Gossip, isOutdated: boolean)
 /** This node has a new key: it goes by it, and writes it into its record. */
 export function announceRotation(
   tx: Transaction,
-  { membership }: Gossip,
-  descriptor: NodeDescriptor,
+  _: Gossip,
+  { descriptor }: { readonly descriptor: NodeDescriptor },
   by: string | undefined,
-): WebResponse {
-  // This may stop for a load, so it comes before the change that cannot be repeated.
-  announce(tx, descriptor, by);
-  membership.renew(descriptor);
+) {
+  tx.gossip({ kind: 'rotate', descriptor, by });
   return done({ ...descriptor });
 }
 
 /** Members that are there and may not know how this node introduces itself now. */
 function uninformed(tx: Transaction, { membership, rounds }: Gossip): readonly string[] {
-  const dot = announcementOf(tx, membership);
+  const dot = tx.stored({ kind: 'node', id: membership.self.node })?.dot;
   const live = rounds.live(tx.now.monoMs);
   const members = [...membership.peers].sort();
   return members.filter((node) => {

@@ -1,15 +1,11 @@
-// Everything a node can want done, as plain data. Invariant: effects run in the order given, one
-// log for the whole node; what becomes visible outside (respond, later send) waits until every
-// persist before it is durable, but for what only asks (`goesAhead`). A load reads at its place in
-// the log: after every persist before it, before every one behind it.
+// The effects that Akamu's features add to those of the runtime (core/runtime/contract.ts).
+// Invariant: effects run in order. One that is visible outside waits until every earlier `persist` is
+// durable, unless it reveals nothing (`goesAhead`).
 
-import type { Selection } from '../crdt/columns.ts';
-import type { Metadata } from '../crdt/metadata.ts';
-import type { Origin, Record, RecordKey } from '../crdt/record.ts';
-import type { NodeDescriptor } from '../gossip/descriptor.ts';
 import type { Json } from '../lib/json.ts';
+import type { RuntimeEffect } from '../runtime/contract.ts';
 import type { AuditPassage, AuditTold } from './audit-command.ts';
-import type { AuditChain, EventKind, LogLevel } from './event.ts';
+import type { AuditChain, EventKind } from './event.ts';
 import type { IssueRequest } from './issuance.ts';
 import type { LogOrder } from './log.ts';
 import type { CaaQuestion, ValidationRequest } from './validation.ts';
@@ -37,38 +33,7 @@ export type HandedBack = 'not taken' | 'yours';
 /** An answer of another node, as it travels. */
 export type Relayed = Pick<WebResponse, 'status' | 'headers' | 'body'>;
 
-/** Records of one origin beyond a number, by number. */
-export interface RangeQuery {
-  readonly origin: Origin;
-  readonly afterSeq: number;
-  readonly limit: number;
-}
-
-export type Effect =
-  /** Make these versions durable, and remove the forgotten keys, all or nothing. */
-  | {
-      readonly kind: 'persist';
-      readonly records: readonly Record[];
-      readonly forget: readonly RecordKey[];
-      /** Small facts to become durable with them: what the replica is, beside its records. */
-      readonly metadata: Metadata;
-      /** Records that only this node has: see `isLocal`. */
-      readonly local?: readonly Record[];
-      /**
-       * Goes into the small file beside the log's key, once the rest is durable and before whatever
-       * comes next: see core/issuance-log/vote-file.ts.
-       */
-      readonly sidecar?: string | undefined;
-    }
-  | { readonly kind: 'respond'; readonly request: number; readonly response: WebResponse }
-  /** Read these from the database; comes back as `loaded`. */
-  | {
-      readonly kind: 'load';
-      readonly load: number;
-      readonly keys: readonly RecordKey[];
-      readonly selections: readonly Selection[];
-      readonly ranges: readonly RangeQuery[];
-    }
+export type FeatureEffect =
   /** Probe a challenge, once; comes back as `validated`. */
   | {
       readonly kind: 'validate';
@@ -93,25 +58,6 @@ export type Effect =
       readonly thisUpdateMs: number;
       readonly nextUpdateMs: number;
     }
-  /**
-   * Ask a peer for what we lack, and hand it what it seems to lack; comes back as `told` or
-   * `unreachable`.
-   */
-  | {
-      readonly kind: 'send-sync';
-      /** Its node id. */
-      readonly peer: string;
-      readonly url: string;
-      readonly ask: Json;
-      /** A page for the peer, to be merged before it answers. */
-      readonly push: Json | null;
-      /** Between two rounds, and no part of a fetch: it is short, there are many, and they hurry. */
-      readonly isBrief: boolean;
-    }
-  /** Answer a peer's ask, its wish to redeem a nonce, or its question about the log. */
-  | { readonly kind: 'reply'; readonly exchange: number; readonly page: Json }
-  /** Exchange descriptors with whoever answers there; comes back as introduced or unintroduced. */
-  | { readonly kind: 'send-handshake'; readonly url: string }
   /**
    * Hand a POST of a client on to the node that made its nonce or what it is about; comes back as
    * `relayed` or `unrelayed`.
@@ -150,35 +96,20 @@ export type Effect =
     }
   /** Sign the issuance log as it is here; comes back as `log-signed`. */
   | { readonly kind: 'sign-log'; readonly order: LogOrder }
-  /** From now on messages of exactly these nodes are taken, with these keys. */
-  | {
-      readonly kind: 'members';
-      readonly members: readonly NodeDescriptor[];
-      /** Ids that are refused for ever. */
-      readonly removed: readonly string[];
-      /** Removed ones among the members, that are being told so: they may answer, and say nothing else. */
-      readonly farewells: readonly string[];
-    }
   /** Lines were appended to the audit log. `told`: the delivery positions stored before that. */
   | {
       readonly kind: 'audited';
       readonly chain: AuditChain;
       readonly passage: AuditPassage;
       readonly told: AuditTold;
-    }
-  /** Something worth reaching in a simulation has happened; means nothing in production. */
-  | { readonly kind: 'mark'; readonly name: string }
-  /** Send `tick` at this monotonic moment; replaces the wish before. */
-  | { readonly kind: 'wake'; readonly monoMs: number }
-  | {
-      readonly kind: 'log';
-      readonly level: LogLevel;
-      readonly target: string;
-      readonly message: string;
-      readonly fields: { readonly [name: string]: Json };
-      /** Set if the line describes an event. Programs use this, never the message. */
-      readonly event?: EventKind;
     };
+
+/** Everything that a node can ask its host to do. */
+export type Effect = RuntimeEffect<{
+  effect: FeatureEffect;
+  response: WebResponse;
+  event: EventKind;
+}>;
 
 export type EffectOf<K extends Effect['kind']> = Extract<Effect, { kind: K }>;
 

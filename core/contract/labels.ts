@@ -10,6 +10,7 @@ const RELEASED: ReadonlyMap<string, string> = new Map([
   ['handshake', 'introduced'],
   ['handshake-failed', 'unintroduced'],
   ['command', 'administer'],
+  ['result', 'respond'],
 ]);
 
 /** The public name of a kind of input or effect. */

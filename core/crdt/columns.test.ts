@@ -1,7 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../lib/json.ts';
-import { columnsOf, meets, type Selection } from './columns.ts';
+import { SCHEMA } from '../modules.ts';
+import { meets, type Selection } from './columns.ts';
 import { first, last } from './lattice.ts';
 import type { Record } from './record.ts';
 
@@ -27,48 +28,48 @@ const ORDER = record(
 
 test('a record of an unknown kind or of odd content has no columns, and is no error', () => {
   const dot = { origin: 'a.1', seq: 1 };
-  assert.equal(columnsOf({ kind: 'future', id: 'x', fields: {}, dot }), {});
+  assert.equal(SCHEMA.columnsOf({ kind: 'future', id: 'x', fields: {}, dot }), {});
   for (const made of [null, 1, 'text', [], { value: null }]) {
-    assert.equal(columnsOf({ kind: 'order', id: 'x', fields: { made }, dot }), {});
+    assert.equal(SCHEMA.columnsOf({ kind: 'order', id: 'x', fields: { made }, dot }), {});
   }
   const odd = { account: 1, identifiers: 'none', expiresMs: '5' };
-  assert.equal(columnsOf(record('order', odd, { status: 7 })), {});
-  assert.equal(columnsOf(record('order', { identifiers: [null, 1, { value: 2 }] })), {
+  assert.equal(SCHEMA.columnsOf(record('order', odd, { status: 7 })), {});
+  assert.equal(SCHEMA.columnsOf(record('order', { identifiers: [null, 1, { value: 2 }] })), {
     name: ',,',
   });
 });
 
 test('an order has its account, names, status and expiry', () => {
   const expected = { owner: 'me', name: 'a.example,::1', state: 'pending', expiresMs: 100 };
-  assert.equal(columnsOf(ORDER), expected);
+  assert.equal(SCHEMA.columnsOf(ORDER), expected);
 });
 
 test('an authorization has its one name, with the star of a wildcard', () => {
   const identifier = { type: 'dns', value: 'a.example' };
   const plain = record('authorization', { account: 'me', identifier, wildcard: false });
-  assert.is(columnsOf(plain).name, 'a.example');
+  assert.is(SCHEMA.columnsOf(plain).name, 'a.example');
   const wildcard = record('authorization', { account: 'me', identifier, wildcard: true });
-  assert.is(columnsOf(wildcard).name, '*.a.example');
+  assert.is(SCHEMA.columnsOf(wildcard).name, '*.a.example');
 });
 
 test('an authorization with a challenge under way counts as processing, until it is decided', () => {
   const busy = { status: 'pending', 'http-01': 'processing' };
-  assert.is(columnsOf(record('authorization', {}, busy)).state, 'processing');
+  assert.is(SCHEMA.columnsOf(record('authorization', {}, busy)).state, 'processing');
   const decided = { status: 'valid', 'http-01': 'valid', 'dns-01': 'processing' };
-  assert.is(columnsOf(record('authorization', {}, decided)).state, 'valid');
+  assert.is(SCHEMA.columnsOf(record('authorization', {}, decided)).state, 'valid');
   const deactivated = { status: 'deactivated', 'http-01': 'processing' };
-  assert.is(columnsOf(record('authorization', {}, deactivated)).state, 'deactivated');
+  assert.is(SCHEMA.columnsOf(record('authorization', {}, deactivated)).state, 'deactivated');
 });
 
 test('an account is found by the thumbprint of its key', () => {
   const key = last(undefined, AT, { thumbprint: 'abc' });
   const account = record('account', { createdMs: 1 }, { status: 'valid', key });
-  assert.equal(columnsOf(account), { name: 'abc', state: 'valid' });
+  assert.equal(SCHEMA.columnsOf(account), { name: 'abc', state: 'valid' });
 });
 
 test('a certificate expires when it ends', () => {
   const made = { account: 'me', identifiers: [{ type: 'dns', value: 'a' }], notAfterMs: 9 };
-  const columns = columnsOf(record('certificate', made, { status: 'revoked' }));
+  const columns = SCHEMA.columnsOf(record('certificate', made, { status: 'revoked' }));
   assert.equal(columns, { owner: 'me', name: 'a', state: 'revoked', expiresMs: 9 });
 });
 

@@ -51,7 +51,12 @@ export class DeltaMerge {
     if (this.#hasExpired(theirs)) return;
     const key = keyText(theirs);
     const ours = this.#after.get(key) ?? this.#before.get(key) ?? this.#lostTombstone(key);
-    if (ours === undefined && this.#state.schema.isDeletable(theirs.kind) && this.#wasDeleted(theirs, heldAt)) return;
+    if (
+      ours === undefined &&
+      this.#state.schema.isDeletable(theirs.kind) &&
+      this.#wasDeleted(theirs, heldAt)
+    )
+      return;
     const { origin } = this.#state;
     const next = { origin, seq: this.#seq + 1 };
     const { outcome, record } = mergeRecord(this.#state.schema, ours, theirs, next);

@@ -2,6 +2,7 @@ import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../lib/json.ts';
+import { SCHEMA } from '../modules.ts';
 import { runs } from '../testing/runs.ts';
 import {
   type Delta,
@@ -65,12 +66,16 @@ test('a page or ask with a member too many, too few or of another type is refuse
   }
   for (const name of Object.keys(page!)) {
     const { [name]: _, ...fewer } = page!;
-    assert.is(decodeDelta(fewer), undefined);
-    assert.is(decodeDelta({ ...page, [name]: name === 'clockMs' ? -1 : 5 }), undefined, name);
+    assert.is(decodeDelta(SCHEMA, fewer), undefined);
+    assert.is(
+      decodeDelta(SCHEMA, { ...page, [name]: name === 'clockMs' ? -1 : 5 }),
+      undefined,
+      name,
+    );
   }
   assert.is(decodeRequest({ ...ask, more: null }), undefined);
-  assert.is(decodeDelta({ ...page, more: null }), undefined);
-  for (const other of [null, [], 'x', undefined]) assert.is(decodeDelta(other), undefined);
+  assert.is(decodeDelta(SCHEMA, { ...page, more: null }), undefined);
+  for (const other of [null, [], 'x', undefined]) assert.is(decodeDelta(SCHEMA, other), undefined);
 });
 
 test('one invalid field refuses the whole page', () => {
@@ -80,15 +85,16 @@ test('one invalid field refuses the whole page', () => {
     { 'Bad Name': 1 },
   ]) {
     const records = [record, { ...record, fields: fields as unknown as typeof record.fields }];
-    assert.is(decodeDelta(encodeDelta({ ...PAGE, records })), undefined);
+    assert.is(decodeDelta(SCHEMA, encodeDelta({ ...PAGE, records })), undefined);
   }
   const records = [{ ...record, dot: { origin: 'no origin', seq: 1 } }];
-  assert.is(decodeDelta(encodeDelta({ ...PAGE, records })), undefined);
+  assert.is(decodeDelta(SCHEMA, encodeDelta({ ...PAGE, records })), undefined);
 });
 
 test('unknown kinds and fields are let through untouched', () => {
   const strange = { ...record, kind: 'tomorrow', fields: { later: { deep: ['x', 1, null] } } };
   const page = decodeDelta(
+    SCHEMA,
     encodeDelta({ ...PAGE, records: [strange as unknown as typeof record] }),
   )!;
   assert.equal(page.records, [strange]);
@@ -97,11 +103,11 @@ test('unknown kinds and fields are let through untouched', () => {
 test('asks and pages read back as they were', () => {
   assert.equal(encodeRequest(decodeRequest(encodeRequest(ASK))!), encodeRequest(ASK));
   assert.equal(
-    encodeDelta(decodeDelta(JSON.parse(JSON.stringify(encodeDelta(PAGE))))!),
+    encodeDelta(decodeDelta(SCHEMA, JSON.parse(JSON.stringify(encodeDelta(PAGE))))!),
     encodeDelta(PAGE),
   );
   const bare = { ...PAGE, since: null, known: null, next: null, complete: null, scan: null };
-  assert.equal(encodeDelta(decodeDelta(encodeDelta(bare))!), encodeDelta(bare));
+  assert.equal(encodeDelta(decodeDelta(SCHEMA, encodeDelta(bare))!), encodeDelta(bare));
 });
 
 test('a page damaged anywhere is refused or still a valid page, and never an exception', () => {
@@ -113,7 +119,7 @@ test('a page damaged anywhere is refused or still a valid page, and never an exc
   fc.assert(
     fc.property(fc.nat(60), values, (place, by) => {
       const { json: bad } = damaged(json, place, by);
-      const page = decodeDelta(bad);
+      const page = decodeDelta(SCHEMA, bad);
       if (page !== undefined) assert.equal(encodeDelta(page), bad);
     }),
     runs(2000),

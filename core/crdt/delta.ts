@@ -187,7 +187,11 @@ const DELTA_MEMBERS = [
 ];
 
 /** The page that a peer sent, or undefined when anything in it is wrong. */
-export function decodeDelta(schema: Schema, json: unknown, hearing: VectorDecoder = IN_FULL): Delta | undefined {
+export function decodeDelta(
+  schema: Schema,
+  json: unknown,
+  hearing: VectorDecoder = IN_FULL,
+): Delta | undefined {
   return attempt(() => {
     const page = membersOf(json, DELTA_MEMBERS);
     return {

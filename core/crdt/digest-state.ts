@@ -26,7 +26,12 @@ export interface DigestState {
 
 /** The digests after some changes. */
 export function digestAfter(
-  { schema, digest, hasDigest: isCounted, scrub: recount }: DigestState & { readonly schema: Schema },
+  {
+    schema,
+    digest,
+    hasDigest: isCounted,
+    scrub: recount,
+  }: DigestState & { readonly schema: Schema },
   hash: KeyedHash,
   steps: readonly Step[],
 ): DigestState {

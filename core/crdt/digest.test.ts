@@ -3,6 +3,7 @@ import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../lib/time.ts';
+import { SCHEMA } from '../modules.ts';
 import {
   advance,
   type Digest,
@@ -13,8 +14,7 @@ import {
   sumFromText,
   sumText,
 } from './digest.ts';
-import type { Fields } from './merge.ts';
-import type { Record } from './record.ts';
+import type { Fields, Record } from './record.ts';
 import { HASH, hashUnder } from './testing/hash.ts';
 import { fieldsOf } from './testing/values.ts';
 
@@ -38,6 +38,7 @@ function order(id: string, day: number, status = 'pending'): Record {
 
 const created = (digest: Digest, ...records: Record[]): Digest => {
   return advance(
+    SCHEMA,
     digest,
     HASH,
     records.map((after) => ({ before: undefined, after })),
@@ -51,10 +52,14 @@ test('the digest is that of the contents, by whatever way they came about', () =
       let digest = created(EMPTY_DIGEST, ...before.map((fields, i) => operator(i, fields)));
       for (const [i, fields] of after.entries()) {
         const old = before[i] && operator(i, before[i]!);
-        digest = advance(digest, HASH, [{ before: old, after: operator(i, { ...fields }) }]);
+        digest = advance(SCHEMA, digest, HASH, [
+          { before: old, after: operator(i, { ...fields }) },
+        ]);
       }
       for (let i = after.length; i < before.length; i++) {
-        digest = advance(digest, HASH, [{ before: operator(i, before[i]!), after: undefined }]);
+        digest = advance(SCHEMA, digest, HASH, [
+          { before: operator(i, before[i]!), after: undefined },
+        ]);
       }
       const direct = [...after.entries()].reverse().map(([i, fields]) => operator(i, fields));
       assert.is(digestFrom(digest, 0), digestFrom(created(EMPTY_DIGEST, ...direct), 0));
@@ -68,7 +73,7 @@ test('it differs by id, by field and by value, and by key', () => {
     created(EMPTY_DIGEST, operator(2, { status: 'valid' })),
     created(EMPTY_DIGEST, operator(1, { status: 'revoked' })),
     created(EMPTY_DIGEST, operator(1, { stand: 'valid' })),
-    advance(EMPTY_DIGEST, hashUnder([1, 2, 3, 5]), [
+    advance(SCHEMA, EMPTY_DIGEST, hashUnder([1, 2, 3, 5]), [
       { before: undefined, after: operator(1, { status: 'valid' }) },
     ]),
   ].map((digest) => digestFrom(digest, 0));
@@ -91,9 +96,9 @@ test('who pruned an expired order first cannot be told', () => {
   const pruned = forgetDays(full, 7);
   assert.is.not(digestFrom(full, 0), digestFrom(pruned, 0));
   assert.is(digestFrom(full, pruned.horizonDay), digestFrom(pruned, pruned.horizonDay));
-  assert.ok(isPastHorizon(pruned, order('late', 5)));
+  assert.ok(isPastHorizon(SCHEMA, pruned, order('late', 5)));
   // A write to what is gone already, and its removal, change nothing.
-  const late = advance(pruned, HASH, [
+  const late = advance(SCHEMA, pruned, HASH, [
     { before: order('old', 5), after: order('old', 5, 'valid') },
   ]);
   assert.is(digestFrom(late, 0), digestFrom(pruned, 0));
@@ -102,7 +107,7 @@ test('who pruned an expired order first cannot be told', () => {
 test('the horizon goes no further than what was there, whatever the clock says', () => {
   const digest = forgetDays(created(EMPTY_DIGEST, order('o', 5)), 1_000_000);
   assert.is(digest.horizonDay, 6);
-  assert.not.ok(isPastHorizon(digest, order('later', 6)));
+  assert.not.ok(isPastHorizon(SCHEMA, digest, order('later', 6)));
   assert.is(forgetDays(digest, 1_000_000).horizonDay, 6);
 });
 
@@ -112,9 +117,12 @@ test('tombstones count nothing, and nothing is left when everything is gone', ()
   const gone: Record = { ...live, fields };
   const digest = created(EMPTY_DIGEST, live);
   assert.is.not(digestFrom(digest, 0), EMPTY_SUM);
-  assert.is(digestFrom(advance(digest, HASH, [{ before: live, after: gone }]), 0), EMPTY_SUM);
   assert.is(
-    digestFrom(advance(EMPTY_DIGEST, HASH, [{ before: gone, after: undefined }]), 0),
+    digestFrom(advance(SCHEMA, digest, HASH, [{ before: live, after: gone }]), 0),
+    EMPTY_SUM,
+  );
+  assert.is(
+    digestFrom(advance(SCHEMA, EMPTY_DIGEST, HASH, [{ before: gone, after: undefined }]), 0),
     EMPTY_SUM,
   );
 });

@@ -63,7 +63,12 @@ export function keyedHash(key: DigestKey, sha256: Sha256): KeyedHash {
 }
 
 /** The digest after some changes. */
-export function advance(schema: Schema, digest: Digest, hash: KeyedHash, steps: readonly Step[]): Digest {
+export function advance(
+  schema: Schema,
+  digest: Digest,
+  hash: KeyedHash,
+  steps: readonly Step[],
+): Digest {
   const sums = new Map(digest.sums);
   const isKept = steps.length <= MAX_KEPT;
   for (const { before, after } of steps) {

@@ -5,7 +5,14 @@
 
 import type { Json } from '../lib/json.ts';
 import type { Columns } from './columns.ts';
-import { FIELD_BOUNDS, LATTICES, type Lattice, type Lease, UNKNOWN_BOUNDS, valueOf } from './lattice.ts';
+import {
+  FIELD_BOUNDS,
+  LATTICES,
+  type Lattice,
+  type Lease,
+  UNKNOWN_BOUNDS,
+  valueOf,
+} from './lattice.ts';
 import type { Draft, Fields } from './record.ts';
 import type { Shape } from './shape.ts';
 
@@ -89,7 +96,11 @@ export function kind<F extends FieldTable, R extends keyof F & string = never>(
   return { ...spec, name, fields, read };
 }
 
-function register<T>(lattice: Lattice, shape?: Shape<T>, maxSize: number = FIELD_BOUNDS.size): Field<T> {
+function register<T>(
+  lattice: Lattice,
+  shape?: Shape<T>,
+  maxSize: number = FIELD_BOUNDS.size,
+): Field<T> {
   return { lattice, read: valueOf as (stored: Json) => T, shape, maxSize };
 }
 

@@ -4,12 +4,12 @@
 import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { SCHEMA } from '../modules.ts';
 import { runs } from '../testing/runs.ts';
 import { first } from './lattice.ts';
 import { replicaFrom } from './metadata.ts';
 import { keyText } from './record.ts';
 import { deletion, pullEverything } from './replica.ts';
-import { isTombstone } from './schema.ts';
 import { Cluster, countAt, heal, type Node, purgeAt, TTL_MS } from './testing/cluster.ts';
 
 const AT = '000000000001-0000-a';
@@ -44,7 +44,7 @@ function deleteAndPurge(cluster: Cluster, node: Node, id: string): void {
 }
 
 function liveAt({ records }: Node): string[] {
-  return [...records.values()].flatMap((row) => (isTombstone(row) ? [] : [row.id])).sort();
+  return [...records.values()].flatMap((row) => (SCHEMA.isTombstone(row) ? [] : [row.id])).sort();
 }
 
 function assertConverges(cluster: Cluster, ids: Iterable<string>): void {
@@ -151,7 +151,7 @@ test('a malformed manifest entry is reported by name', () => {
   const { facts } = withOperators(1, 'a').nodes[0]!;
   const name = 'manifest/operator/a';
   for (const text of ['', '7', '["n0.i0:1"]', '["x",{}]', '["n0.i0:1",{"deleted":1}]']) {
-    assert.equal(replicaFrom(new Map(facts).set(name, text), 'boot'), { broken: name });
+    assert.equal(replicaFrom(SCHEMA, new Map(facts).set(name, text), 'boot'), { broken: name });
   }
 });
 
@@ -174,7 +174,7 @@ test('whatever rows are lost, exactly the deleted records are gone in the end', 
         if (row === undefined) continue;
         // Each record has one node that never loses it.
         if (op === 'lose' && at !== (pick % 5) % 3) cluster.lose(node, keyText(row));
-        if (isTombstone(row)) continue;
+        if (SCHEMA.isTombstone(row)) continue;
         if (op === 'edit') cluster.put(node, 'operator', row.id, { ended: cluster.unique() });
         if (op !== 'delete') continue;
         cluster.put(node, 'operator', row.id, deletion(cluster.stamp(node, 0)));

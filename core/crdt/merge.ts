@@ -48,7 +48,12 @@ export function compare(schema: Schema, kind: string, a: Fields, b: Fields): Rel
  * Equal content keeps our dot, whatever theirs is: exchanging it for another would let a record
  * drop below a cursor that a peer's paged delta has already passed (core/crdt/replica.ts).
  */
-export function mergeRecord(schema: Schema, ours: Record | undefined, theirs: Record, nextDot: Dot): Merge {
+export function mergeRecord(
+  schema: Schema,
+  ours: Record | undefined,
+  theirs: Record,
+  nextDot: Dot,
+): Merge {
   if (ours === undefined) return { outcome: 'adopt', record: theirs };
   const { kind, id } = ours;
   switch (compare(schema, kind, ours.fields, theirs.fields)) {
@@ -74,9 +79,11 @@ export function leqFields(schema: Schema, kind: string, a: Fields, b: Fields): b
     const right = ownValue(b, field);
     if (right === undefined) {
       // A field cut off by the bound on unknown fields is in no join either.
-      if (schema.isKnownField(kind, field) || unknownOf(schema, kind, b) < MAX_UNKNOWN_FIELDS) return false;
+      if (schema.isKnownField(kind, field) || unknownOf(schema, kind, b) < MAX_UNKNOWN_FIELDS)
+        return false;
       unknown++;
-    } else if (a[field] !== right && !schema.latticeOf(kind, field).leq(a[field]!, right)) return false;
+    } else if (a[field] !== right && !schema.latticeOf(kind, field).leq(a[field]!, right))
+      return false;
   }
   return unknown === 0 || sameJson(joinFields(schema, kind, a, b), b);
 }

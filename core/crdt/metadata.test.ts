@@ -1,12 +1,13 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { SCHEMA } from '../modules.ts';
 import { first } from './lattice.ts';
 import { changedMetadata, replicaFrom } from './metadata.ts';
 import { emptyReplica, type ReplicaState, reincarnate, write } from './replica.ts';
 import { HASH } from './testing/hash.ts';
 
 const AT = '000000000001-0000-a';
-const EMPTY = emptyReplica('n.1', 'boot');
+const EMPTY = emptyReplica(SCHEMA, 'n.1', 'boot');
 
 function apply(
   facts: Map<string, string>,
@@ -32,15 +33,15 @@ test('facts that make no sense are named', () => {
     ['replica/tomorrow', '1'],
   ] as const;
   for (const [name, value] of bad) {
-    assert.equal(replicaFrom(new Map([...facts, [name, value]]), 'boot'), { broken: name });
+    assert.equal(replicaFrom(SCHEMA, new Map([...facts, [name, value]]), 'boot'), { broken: name });
   }
 });
 
 test('a database without a replica has none; facts of others are left alone', () => {
-  assert.is(replicaFrom(new Map([['node', 'x']]), 'boot'), undefined);
+  assert.is(replicaFrom(SCHEMA, new Map([['node', 'x']]), 'boot'), undefined);
   const facts = new Map([['node', 'x']]);
   apply(facts, undefined, EMPTY);
-  assert.equal(replicaFrom(facts, 'boot'), EMPTY);
+  assert.equal(replicaFrom(SCHEMA, facts, 'boot'), EMPTY);
 });
 
 test('a replica survives as its changes, and a write changes only a few facts', () => {
@@ -60,17 +61,17 @@ test('a replica survives as its changes, and a write changes only a few facts', 
     digest: { ...written.digest, horizonDay: 2 },
   };
   apply(facts, written, seen);
-  assert.equal(replicaFrom(facts, 'boot'), seen);
+  assert.equal(replicaFrom(SCHEMA, facts, 'boot'), seen);
   const moved = reincarnate({ ...seen, ahead: new Map() }, 'n.2');
   apply(facts, seen, moved);
-  assert.equal(replicaFrom(facts, 'boot'), moved);
+  assert.equal(replicaFrom(SCHEMA, facts, 'boot'), moved);
 });
 
 test('fetches end with the process', () => {
   const pull = { cursor: null, chain: 'x', everything: true, scan: null };
   const facts = new Map<string, string>();
   apply(facts, undefined, { ...EMPTY, pulls: new Map([['p', pull]]), chains: 4, generation: 2 });
-  assert.equal(replicaFrom(facts, 'next'), emptyReplica('n.1', 'next'));
+  assert.equal(replicaFrom(SCHEMA, facts, 'next'), emptyReplica(SCHEMA, 'n.1', 'next'));
 });
 
 test.run();

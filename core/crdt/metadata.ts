@@ -111,7 +111,15 @@ export function replicaFrom(
   const isCounted = !facts.has('replica/uncounted');
   const isEstablished = facts.has('replica/established');
   const flags = { hasDigest: isCounted, isEstablished };
-  return { ...emptyReplica(schema, origin, boot), ...vectors, ...flags, seq, manifest, digest, peerDay };
+  return {
+    ...emptyReplica(schema, origin, boot),
+    ...vectors,
+    ...flags,
+    seq,
+    manifest,
+    digest,
+    peerDay,
+  };
 }
 
 function take(

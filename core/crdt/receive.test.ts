@@ -3,6 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../lib/time.ts';
+import { SCHEMA } from '../modules.ts';
 import { type Delta, decodeDelta, encodeDelta, type SyncRequest } from './delta.ts';
 import { advance, digestFrom, EMPTY_DIGEST } from './digest.ts';
 import { first } from './lattice.ts';
@@ -57,7 +58,7 @@ function take(
   page: Delta,
   expiredMs = Number.POSITIVE_INFINITY,
 ): string {
-  const read = decodeDelta(JSON.parse(JSON.stringify(encodeDelta(page))))!;
+  const read = decodeDelta(SCHEMA, JSON.parse(JSON.stringify(encodeDelta(page))))!;
   const receipt = receive(node.state, cluster.view(node), HASH, peer, read, expiredMs);
   cluster.commit(node, receipt);
   return receipt.result;
@@ -212,7 +213,7 @@ test('equal vectors with different contents are noticed, and a full fetch heals 
   cluster.deliver(cluster.wire.pop()!);
   cluster.deliver(cluster.wire.pop()!);
   // A bit has flipped in a database.
-  const broken = emptyReplica('n1.i0', 'boot');
+  const broken = emptyReplica(SCHEMA, 'n1.i0', 'boot');
   const { state } = write(broken, HASH, []);
   cluster.keep(two, { ...state, seen: two.state.seen });
   two.records.clear();
@@ -306,7 +307,7 @@ test('a record that the last page brings anew is not removed by its listing', ()
     });
     const { put, remove, state } = receive(node.state, cluster.view(node), HASH, 'p', page, 0);
     assert.equal(remove, []);
-    const counted = advance(EMPTY_DIGEST, HASH, [{ before: undefined, after: put[0]! }]);
+    const counted = advance(SCHEMA, EMPTY_DIGEST, HASH, [{ before: undefined, after: put[0]! }]);
     assert.is(digestFrom(state.digest, 0), digestFrom(counted, 0));
   }
 });
@@ -354,7 +355,10 @@ function assertConverges(cluster: Cluster, ids: string): void {
     assert.equal(live.map(({ id }) => id).sort(), [...ids]);
     assert.equal(alive(cluster, node), alive(cluster, cluster.nodes[0]!));
     const steps = live.map((after) => ({ before: undefined, after }));
-    assert.is(digestFrom(node.state.digest, 0), digestFrom(advance(EMPTY_DIGEST, HASH, steps), 0));
+    assert.is(
+      digestFrom(node.state.digest, 0),
+      digestFrom(advance(SCHEMA, EMPTY_DIGEST, HASH, steps), 0),
+    );
   }
 }
 

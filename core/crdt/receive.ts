@@ -94,7 +94,9 @@ export function receive(
   const range = listing && rangeOf(state, view, listing);
   const incoming = [...page.records, ...(listing?.records ?? [])];
   const mustWait = (reconciler(state) ?? peer) !== peer;
-  const taken = mustWait ? incoming.filter(({ kind }) => !before.schema.isDeletable(kind)) : incoming;
+  const taken = mustWait
+    ? incoming.filter(({ kind }) => !before.schema.isDeletable(kind))
+    : incoming;
   const merging = new DeltaMerge(state, view, taken, expiredMs);
   const goneBefore = state.pulls.get(peer)?.scan?.gone ?? [];
   const provesDeletions = listing && range && merging.isBehind(page.gcWatermark);

@@ -6,6 +6,7 @@ import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../lib/time.ts';
+import { SCHEMA } from '../modules.ts';
 import { runs } from '../testing/runs.ts';
 import { decodeDelta } from './delta.ts';
 import { digestFrom } from './digest.ts';
@@ -20,7 +21,6 @@ import {
   pullEverything,
   vectorOf,
 } from './replica.ts';
-import { expiresMsOf, isDeletable, isTombstone } from './schema.ts';
 import {
   alive,
   Cluster,
@@ -55,7 +55,8 @@ const OPS = {
   },
   climb: (cluster, node, b, c) => {
     const orders = [...node.records.values()].filter(
-      (record) => record.kind === 'order' && expiresMsOf(record)! >= expiryWatermarkMs(node.state),
+      (record) =>
+        record.kind === 'order' && SCHEMA.expiresMsOf(record)! >= expiryWatermarkMs(node.state),
     );
     const order = orders[b % Math.max(1, orders.length)];
     if (order === undefined) return;
@@ -159,7 +160,7 @@ const OPS = {
 
 function liveDeletables(node: Node): Record[] {
   return [...node.records.values()].filter((record) => {
-    return isDeletable(record.kind) && !isTombstone(record);
+    return SCHEMA.isDeletable(record.kind) && !SCHEMA.isTombstone(record);
   });
 }
 
@@ -345,7 +346,7 @@ test('in sync nothing but vectors travels', () => {
   for (let from = 0; from < 3; from++) {
     cluster.ask(from, (from + 1) % 3);
     cluster.deliver(cluster.wire.pop()!);
-    const page = decodeDelta(cluster.wire.pop()!.page)!;
+    const page = decodeDelta(SCHEMA, cluster.wire.pop()!.page)!;
     assert.is(page.records.length, 0);
     assert.ok(page.complete !== null);
   }

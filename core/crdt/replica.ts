@@ -21,8 +21,8 @@ import { type Timestamp, timestampMs } from './hlc.ts';
 import { first } from './lattice.ts';
 import { EMPTY_MANIFEST, type Manifest, manifestAfter } from './manifest.ts';
 import { joinFields, leqFields } from './merge.ts';
-import type { Schema } from './schema.ts';
 import type { Dot, Fields, Origin, Record, RecordKey } from './record.ts';
+import type { Schema } from './schema.ts';
 import {
   covers,
   dotFromText,
@@ -164,7 +164,8 @@ export function write(
   const put: Record[] = [];
   const steps: Step[] = [];
   for (const { kind, id, before, fields } of changes) {
-    const wanted = before === undefined ? fields : joinFields(state.schema, kind, before.fields, fields);
+    const wanted =
+      before === undefined ? fields : joinFields(state.schema, kind, before.fields, fields);
     // A join is never below what it was made of: here not above means equal.
     if (before !== undefined && leqFields(state.schema, kind, wanted, before.fields)) continue;
     const dot = { origin: state.origin, seq: ++seq };

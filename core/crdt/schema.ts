@@ -126,6 +126,9 @@ export function isKindName(name: unknown): name is string {
 
 function entryOf(kind: Kind): Entry {
   const fields = Object.entries(kind.fields);
-  assert(isKindName(kind.name) && fields.every(([name]) => NAME.test(name)), `names of ${kind.name}`);
+  assert(
+    isKindName(kind.name) && fields.every(([name]) => NAME.test(name)),
+    `names of ${kind.name}`,
+  );
   return { kind, fields: new Map(fields), shaped: fields.filter(([, { shape }]) => shape) };
 }

@@ -1,5 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { SCHEMA } from '../modules.ts';
 import { advance, digestFrom, EMPTY_DIGEST } from './digest.ts';
 import { first } from './lattice.ts';
 import type { Record } from './record.ts';
@@ -30,7 +31,11 @@ function viewOf(records: readonly Record[]): View {
 function holding(records: readonly Record[]): ReplicaState {
   const steps = records.map((after) => ({ before: undefined, after }));
   const seen = new Map([['b.1', Math.max(...records.map(({ dot }) => dot.seq))]]);
-  return { ...emptyReplica('a.1', 'boot'), seen, digest: advance(EMPTY_DIGEST, HASH, steps) };
+  return {
+    ...emptyReplica(SCHEMA, 'a.1', 'boot'),
+    seen,
+    digest: advance(SCHEMA, EMPTY_DIGEST, HASH, steps),
+  };
 }
 
 function countAll(state: ReplicaState, view: View, limit: number): ReplicaState {
@@ -58,7 +63,7 @@ test('what a disk has lost is in the digest no longer, and counts once when it i
   const counted = countAll(state, viewOf(records.slice(1)), 2);
   assert.ok(hasLost(state, counted));
   const steps = [{ before: undefined, after: records[0] }];
-  const whole = advance(counted.digest, HASH, steps);
+  const whole = advance(SCHEMA, counted.digest, HASH, steps);
   assert.is(digestFrom(whole, 0), digestFrom(state.digest, 0));
 });
 

@@ -1,12 +1,13 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { SCHEMA } from '../modules.ts';
 import { type Delta, decodeDelta, encodeDelta, type SyncRequest } from './delta.ts';
 import type { Record } from './record.ts';
 import { emptyReplica } from './replica.ts';
 import { serve } from './serve.ts';
 import type { View } from './view.ts';
 
-const STATE = { ...emptyReplica('b.1', 'boot'), seen: new Map([['a.1', 40]]) };
+const STATE = { ...emptyReplica(SCHEMA, 'b.1', 'boot'), seen: new Map([['a.1', 40]]) };
 
 function record(kind: string, id: string, seq: number): Record {
   return { kind, id, fields: { note: 'x'.repeat(50) }, dot: { origin: 'a.1', seq } };
@@ -39,7 +40,7 @@ function fetched(records: readonly Record[], limit: number): readonly string[] {
   for (let pages = 0; pages < 100; pages++) {
     const page: Delta = serve(STATE, viewOf(records), ask, { records: limit, bytes: 1_000_000 });
     assert.ok(
-      decodeDelta(JSON.parse(JSON.stringify(encodeDelta(page)))),
+      decodeDelta(SCHEMA, JSON.parse(JSON.stringify(encodeDelta(page)))),
       'a page that can be read',
     );
     ids.push(...page.records.map(({ id }) => id));

@@ -162,7 +162,8 @@ function withLostTombstones(
 ): readonly Record[] {
   const lost: Record[] = [];
   for (const [key, entry] of manifest) {
-    if (entry.dot.origin !== origin || entry.dot.seq <= afterSeq || !schema.isTombstone(entry)) continue;
+    if (entry.dot.origin !== origin || entry.dot.seq <= afterSeq || !schema.isTombstone(entry))
+      continue;
     if (!rows.some((row) => row.id === entry.id && keyText(row) === key)) lost.push(entry);
   }
   if (lost.length === 0) return rows;
@@ -209,7 +210,9 @@ function reachedBy(rows: readonly Record[], from: number, isCut: boolean): numbe
 }
 
 /** Takes what is urgent while less than half of the basket is full; up to where it got. */
-function takeUrgent(schema: Schema, basket: Batch,
+function takeUrgent(
+  schema: Schema,
+  basket: Batch,
   from: number,
   rows: readonly Record[],
   half: DeltaLimits,

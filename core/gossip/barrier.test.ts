@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Input } from '../contract/input.ts';
 import { LIMITS } from '../lib/limits.ts';
+import type { Input } from '../modules.ts';
 import { Client, path, read, serialIn } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { EMPTY_ASK, EMPTY_PAGE } from '../testing/empty-page.ts';

@@ -6,8 +6,8 @@
 // send costs one wave a pause, however much it is. An ask that was under way when a wave began does
 // not count, for its answer may be older than what the client has seen.
 
-import { LIMITS } from '../lib/limits.ts';
 import type { RecordKey } from '../crdt/record.ts';
+import { LIMITS } from '../lib/limits.ts';
 import type { Coverage } from './contract.ts';
 
 interface Wave {

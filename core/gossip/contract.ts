@@ -47,7 +47,13 @@ export interface Validator {
 /** What the network delivers. `from` is the authenticated node ID of the sender. */
 export type NetworkInput =
   /** Answered with a `reply`. `push` is a delta to merge first. */
-  | { readonly kind: 'sync-request'; readonly exchange: number; readonly from: string; readonly ask: Json; readonly push: Json | null }
+  | {
+      readonly kind: 'sync-request';
+      readonly exchange: number;
+      readonly from: string;
+      readonly ask: Json;
+      readonly push: Json | null;
+    }
   | { readonly kind: 'sync-response'; readonly from: string; readonly page: Json }
   | { readonly kind: 'unreachable'; readonly peer: string; readonly reason: string }
   /** `url` is the one that this node called, or null if the peer called. */
@@ -97,10 +103,19 @@ export type StoreInput =
   | { readonly kind: 'load-members'; readonly afterId?: string }
   | { readonly kind: 'announce' | 'establish' | 'scrub' | 'adopt-orphans' }
   | { readonly kind: 'register'; readonly descriptor: NodeDescriptor }
-  | { readonly kind: 'rotate'; readonly descriptor: NodeDescriptor; readonly by: string | undefined }
+  | {
+      readonly kind: 'rotate';
+      readonly descriptor: NodeDescriptor;
+      readonly by: string | undefined;
+    }
   // A sync that travels inside the application's own messages. The first two return `piggyback`.
   | { readonly kind: 'piggyback-start'; readonly peer: string }
-  | { readonly kind: 'piggyback-request'; readonly from: string; readonly ask: Json; readonly limits: DeltaLimits }
+  | {
+      readonly kind: 'piggyback-request';
+      readonly from: string;
+      readonly ask: Json;
+      readonly limits: DeltaLimits;
+    }
   | { readonly kind: 'piggyback-response'; readonly from: string; readonly page: Json };
 
 /** Inputs that only change the machine's memory. */
@@ -109,8 +124,17 @@ export type MemoryInput =
   | { readonly kind: 'tick' | 'flush' | 'members-loaded' }
   | { readonly kind: 'configure'; readonly peers: readonly string[] }
   | { readonly kind: 'committed'; readonly records: readonly Record[]; readonly isMerge: boolean }
-  | { readonly kind: 'synced'; readonly peer: string; readonly isResponse: boolean; readonly result: SyncResult }
-  | { readonly kind: 'identified'; readonly url: string | null; readonly descriptor: NodeDescriptor }
+  | {
+      readonly kind: 'synced';
+      readonly peer: string;
+      readonly isResponse: boolean;
+      readonly result: SyncResult;
+    }
+  | {
+      readonly kind: 'identified';
+      readonly url: string | null;
+      readonly descriptor: NodeDescriptor;
+    }
   | { readonly kind: 'rotated'; readonly descriptor: NodeDescriptor }
   // What the application reports about its own calls and clients.
   | { readonly kind: 'heard' | 'unresponsive' | 'legacy'; readonly peer: string }
@@ -135,7 +159,11 @@ export type GossipEffect =
   | { readonly kind: 'queue'; readonly input: StoreInput; readonly isPaced?: boolean }
   /** The scrub has read these keys. After the last batch, no others exist. */
   | { readonly kind: 'scrubbed'; readonly keys: readonly RecordKey[]; readonly isLast: boolean }
-  | { readonly kind: 'barrier-passed'; readonly key: RecordKey; readonly coverage: Coverage | 'partial' }
+  | {
+      readonly kind: 'barrier-passed';
+      readonly key: RecordKey;
+      readonly coverage: Coverage | 'partial';
+    }
   | { readonly kind: 'piggyback'; readonly body: Json };
 
 /** The members that a barrier has heard from. Each level includes the ones before it. */

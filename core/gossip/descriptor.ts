@@ -2,13 +2,13 @@
 // Invariant: `node` is derived from the certificate's public key, so a descriptor names its keys.
 // Never here: how a descriptor is authenticated, and which descriptors are believed.
 
-import { LIMITS } from '../lib/limits.ts';
 import { sameJson } from '../crdt/canonical.ts';
 import { field, kind } from '../crdt/kind.ts';
 import type { Draft } from '../crdt/record.ts';
 import { fromBase64Url, toUtf8 } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
 import { isJsonObject } from '../lib/json.ts';
+import { LIMITS } from '../lib/limits.ts';
 
 /** A node as its peers pin it. Plain data, stored in its `node` record. */
 export interface NodeDescriptor {

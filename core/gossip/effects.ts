@@ -27,7 +27,10 @@ export class Effects {
   }
 
   /** Replaces the replica state `before`. */
-  commit(before: ReplicaState, update: Pick<ReplicaUpdate, 'state'> & Partial<ReplicaUpdate>): void {
+  commit(
+    before: ReplicaState,
+    update: Pick<ReplicaUpdate, 'state'> & Partial<ReplicaUpdate>,
+  ): void {
     const { state, put = [], remove = [] } = update;
     assert(coversAll(state.seen, before.seen), 'the version vector never goes back');
     assert(coversAll(state.gcWatermark, before.gcWatermark), 'the GC watermark never goes back');

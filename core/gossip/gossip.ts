@@ -25,7 +25,15 @@ import { assert, unreachable } from '../lib/assert.ts';
 import { LIMITS } from '../lib/limits.ts';
 import { Bootstrap } from './bootstrap.ts';
 import { Conflicts } from './conflicts.ts';
-import type { GossipEffect, Instant, MemoryInput, Store, StoreInput, SyncResult, Validator } from './contract.ts';
+import type {
+  GossipEffect,
+  Instant,
+  MemoryInput,
+  Store,
+  StoreInput,
+  SyncResult,
+  Validator,
+} from './contract.ts';
 import { Effects } from './effects.ts';
 import { ClockVotes } from './expiry-clock.ts';
 import { announce, loadMembers, receiveHandshake, register } from './handshake.ts';
@@ -33,7 +41,14 @@ import { Maintenance } from './maintenance.ts';
 import { Membership, type MembershipOptions, type MembershipView } from './membership.ts';
 import { Peers } from './peers.ts';
 import { type RoundOptions, Rounds } from './rounds.ts';
-import { answerRequest, REJECTED, receivePush, receiveResponse, type Sessions, startSync } from './session.ts';
+import {
+  answerRequest,
+  REJECTED,
+  receivePush,
+  receiveResponse,
+  type Sessions,
+  startSync,
+} from './session.ts';
 import { VectorCodecs } from './vector-codec.ts';
 
 /** `peers` are URLs. */
@@ -124,21 +139,46 @@ export class Gossip {
     const out = new Effects();
     const { monoMs } = node.now;
     switch (input.kind) {
-      case 'tick': this.#tick(node, out); break;
-      case 'flush': this.#flush(monoMs, out); break;
-      case 'committed': this.#committed(node, input.records, input.isMerge, out); break;
-      case 'synced': this.#synced(input.peer, input.isResponse, input.result, monoMs, out); break;
-      case 'configure': this.#membership.configure(input.peers); break;
-      case 'members-loaded': this.#membership.markLoaded(); break;
-      case 'identified': this.#membership.met(input.url, input.descriptor); break;
-      case 'rotated': this.#membership.renew(input.descriptor); break;
+      case 'tick':
+        this.#tick(node, out);
+        break;
+      case 'flush':
+        this.#flush(monoMs, out);
+        break;
+      case 'committed':
+        this.#committed(node, input.records, input.isMerge, out);
+        break;
+      case 'synced':
+        this.#synced(input.peer, input.isResponse, input.result, monoMs, out);
+        break;
+      case 'configure':
+        this.#membership.configure(input.peers);
+        break;
+      case 'members-loaded':
+        this.#membership.markLoaded();
+        break;
+      case 'identified':
+        this.#membership.met(input.url, input.descriptor);
+        break;
+      case 'rotated':
+        this.#membership.renew(input.descriptor);
+        break;
       case 'heard':
       case 'unresponsive':
-      case 'legacy': this.#peers[input.kind](input.peer, monoMs); break;
-      case 'client-request': this.#quietFromMs = node.now.wallMs + LIMITS.quietMs; break;
-      case 'want-barrier': this.#peers.barrier.enter(); break;
-      case 'retry-peers': this.#rounds.lookAgain(); break;
-      default: this.#read(node as Store, input, out);
+      case 'legacy':
+        this.#peers[input.kind](input.peer, monoMs);
+        break;
+      case 'client-request':
+        this.#quietFromMs = node.now.wallMs + LIMITS.quietMs;
+        break;
+      case 'want-barrier':
+        this.#peers.barrier.enter();
+        break;
+      case 'retry-peers':
+        this.#rounds.lookAgain();
+        break;
+      default:
+        this.#read(node as Store, input, out);
     }
     return out.list;
   }
@@ -170,7 +210,10 @@ export class Gossip {
       case 'piggyback-start': {
         const encoder = this.#sessions.codecs.of(input.peer).speech(this.#sessions.sha256);
         // No peer is named, so that it does not continue a fetch that may be in progress.
-        return out.push({ kind: 'piggyback', body: encodeRequest(syncRequest(replica, ''), encoder) });
+        return out.push({
+          kind: 'piggyback',
+          body: encodeRequest(syncRequest(replica, ''), encoder),
+        });
       }
       default:
         // A removed node stops gossiping, even with messages in flight.
@@ -212,10 +255,13 @@ export class Gossip {
         const { exchange, ask, push } = input;
         if (push === null) this.#rounds.called(peer, store.now.monoMs);
         const { reply, ...result } =
-          push === null ? answerRequest(store, sessions, peer, ask) : receivePush(store, out, sessions, peer, push);
+          push === null
+            ? answerRequest(store, sessions, peer, ask)
+            : receivePush(store, out, sessions, peer, push);
         if (reply !== undefined) out.push({ kind: 'reply', exchange, page: reply });
         // The push is committed first, and the response is built from the state after it.
-        else if (result.followUp === 'rest') out.push({ kind: 'queue', input: { ...input, push: null } });
+        else if (result.followUp === 'rest')
+          out.push({ kind: 'queue', input: { ...input, push: null } });
         return result;
       }
       default:
@@ -224,7 +270,10 @@ export class Gossip {
   }
 
   #tick(node: Instant, out: Effects): void {
-    const { replica, now: { monoMs } } = node;
+    const {
+      replica,
+      now: { monoMs },
+    } = node;
     const [membership, vector] = [this.#membership, vectorOf(replica)];
     const isSynced = this.awaited(node) === undefined;
     this.#bootstrap.looked(monoMs);
@@ -234,9 +283,11 @@ export class Gossip {
     const reason = this.#rounds.isRoundDue(monoMs) ? 'round' : 'news';
     const due = membership.isPassive ? [] : this.#rounds.due(monoMs, vector);
     for (const peer of due) this.#peers.sync(peer, out, reason);
-    if (isSynced && !replica.isEstablished) out.push({ kind: 'queue', input: { kind: 'establish' } });
+    if (isSynced && !replica.isEstablished)
+      out.push({ kind: 'queue', input: { kind: 'establish' } });
     this.#maintenance.tick(replica, monoMs, out);
-    for (const url of membership.handshakes.due(monoMs, vector)) out.push({ kind: 'send-handshake', url });
+    for (const url of membership.handshakes.due(monoMs, vector))
+      out.push({ kind: 'send-handshake', url });
   }
 
   #flush(monoMs: number, out: Effects): void {
@@ -251,30 +302,48 @@ export class Gossip {
     out.push(...news, ...this.#lines.list.splice(0));
     for (const { descriptor, url } of membership.removalNotices.takeDue()) {
       const peer = descriptor.node;
-      out.push({ kind: 'queue', input: { kind: 'sync', peer, url, seen: null, reason: 'removal' } });
+      out.push({
+        kind: 'queue',
+        input: { kind: 'sync', peer, url, seen: null, reason: 'removal' },
+      });
     }
     this.#peers.startBarrier(monoMs, out);
     const ended = this.#peers.barrier.takeEnded(monoMs);
     if (ended === undefined) return;
-    for (const peer of ended.late) this.#lines.log('warn', 'slow peer is delaying requests', { peer });
+    for (const peer of ended.late)
+      this.#lines.log('warn', 'slow peer is delaying requests', { peer });
     out.push({ kind: 'barrier-passed', key: ended.key, coverage: ended.asked });
   }
 
-  #committed({ replica, now }: Instant, records: readonly Record[], isMerge: boolean, out: Effects): void {
+  #committed(
+    { replica, now }: Instant,
+    records: readonly Record[],
+    isMerge: boolean,
+    out: Effects,
+  ): void {
     for (const record of records) if (record.kind === 'node') this.#membership.observe(record);
-    if (this.#membership.takeMisrepresentation()) out.push({ kind: 'queue', input: { kind: 'announce' } });
+    if (this.#membership.takeMisrepresentation())
+      out.push({ kind: 'queue', input: { kind: 'announce' } });
     // A peer pushes its own writes to everyone, unless rounds skip peers.
     const passesOn = !isMerge || this.#sessions.fanOut > 0;
-    if (records.some(({ dot }) => passesOn || dot.origin === replica.origin)) this.#rounds.hurry(now.monoMs);
+    if (records.some(({ dot }) => passesOn || dot.origin === replica.origin))
+      this.#rounds.hurry(now.monoMs);
   }
 
-  #synced(peer: string, isResponse: boolean, result: SyncResult, monoMs: number, out: Effects): void {
+  #synced(
+    peer: string,
+    isResponse: boolean,
+    result: SyncResult,
+    monoMs: number,
+    out: Effects,
+  ): void {
     const { followUp, clockMs, gain } = result;
     if (followUp === 'again' || followUp === 'rest') this.#votes.hear(peer, clockMs, monoMs);
     this.#peers.synced(peer, isResponse, result, monoMs, out);
     if (gain === undefined) return;
     this.#bootstrap.brought(gain.kinds);
-    if (!gain.isComplete || !isResponse || !this.#bootstrap.met(peer, gain.isEstablished, monoMs)) return;
+    if (!gain.isComplete || !isResponse || !this.#bootstrap.met(peer, gain.isEstablished, monoMs))
+      return;
     this.#lines.log('info', 'first-contact merge complete', {
       peer: this.#membership.urlOf(peer),
       ...this.#bootstrap.counts,

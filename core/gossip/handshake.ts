@@ -7,7 +7,13 @@ import { last } from '../crdt/lattice.ts';
 import { keyOf } from '../crdt/record.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { Store } from './contract.ts';
-import { descriptorIn, descriptorToJson, type NodeDescriptor, readDescriptor, sameDescriptor } from './descriptor.ts';
+import {
+  descriptorIn,
+  descriptorToJson,
+  type NodeDescriptor,
+  readDescriptor,
+  sameDescriptor,
+} from './descriptor.ts';
 import type { Effects } from './effects.ts';
 import type { Membership, MembershipView } from './membership.ts';
 
@@ -17,7 +23,12 @@ const COPIED =
   'stop one of them and start it with an empty database';
 
 /** Reads one page of `node` records after a start. After the last one, writes our own. */
-export function loadMembers(store: Store, out: Effects, membership: Membership, afterId?: string): void {
+export function loadMembers(
+  store: Store,
+  out: Effects,
+  membership: Membership,
+  afterId?: string,
+): void {
   const limit = LIMITS.selectionPage;
   const page = store.select({ kind: 'node', ...(afterId !== undefined && { afterId }), limit });
   // The selection is as old as its load, so look up the current versions.
@@ -44,7 +55,13 @@ export function announce(store: Store, out: Effects, self: NodeDescriptor, by?: 
 }
 
 /** Handles a handshake that the host has authenticated. */
-export function receiveHandshake(store: Store, out: Effects, membership: Membership, url: string | null, json: unknown): void {
+export function receiveHandshake(
+  store: Store,
+  out: Effects,
+  membership: Membership,
+  url: string | null,
+  json: unknown,
+): void {
   const descriptor = readDescriptor(json);
   const rejection = rejectionOf(store, membership, descriptor);
   if (descriptor === undefined || rejection !== undefined) {
@@ -63,7 +80,8 @@ export function receiveHandshake(store: Store, out: Effects, membership: Members
   if (node === membership.self.node) {
     const isHere = descriptor.url === membership.self.url;
     const message = isHere ? THIS_NODE : COPIED;
-    if (membership.isNewRefusal(peer, message)) out.log(isHere ? 'warn' : 'error', message, { peer });
+    if (membership.isNewRefusal(peer, message))
+      out.log(isHere ? 'warn' : 'error', message, { peer });
     if (isHere) membership.met(url, descriptor);
     // Keep trying: the operator will replace the copy with another node.
     else if (url !== null) membership.missed(url, COPIED, store.now.monoMs);
@@ -78,13 +96,18 @@ export function receiveHandshake(store: Store, out: Effects, membership: Members
 /** Stores a descriptor, unless it or a newer one is stored already. Returns whether it did. */
 export function register(store: Store, out: Effects, descriptor: NodeDescriptor): boolean {
   const known = storedDescriptor(store, descriptor.node);
-  if (sameDescriptor(known, descriptor) || (known && known.madeMs > descriptor.madeMs)) return false;
+  if (sameDescriptor(known, descriptor) || (known && known.madeMs > descriptor.madeMs))
+    return false;
   writeNode(store, out, descriptor);
   return true;
 }
 
 /** Why a node cannot become a member; undefined if it can. */
-export function rejectionOf(store: Store, membership: MembershipView, descriptor: NodeDescriptor | undefined): string | undefined {
+export function rejectionOf(
+  store: Store,
+  membership: MembershipView,
+  descriptor: NodeDescriptor | undefined,
+): string | undefined {
   if (descriptor === undefined) return 'invalid node descriptor';
   if (!membership.isGenuine(descriptor)) return 'the node ID does not match its certificate';
   const { node } = descriptor;
@@ -103,5 +126,8 @@ function writeNode(store: Store, out: Effects, descriptor: NodeDescriptor): void
   const key = { kind: 'node', id: descriptor.node };
   const before = store.stored(key)?.fields['descriptor'];
   const register = last(before, store.timestamp(), descriptorToJson(descriptor));
-  out.push({ kind: 'write', record: { ...key, fields: { descriptor: register, status: 'member' } } });
+  out.push({
+    kind: 'write',
+    record: { ...key, fields: { descriptor: register, status: 'member' } },
+  });
 }

@@ -1,9 +1,9 @@
 // Under which name a node numbers its events: a new one for each process, and whenever it has
 // forgotten some of them. Invariant: no name is used twice, whatever was restored or copied.
 
-import { LIMITS } from '../lib/limits.ts';
 import { nodeOf } from '../crdt/record.ts';
 import type { ReplicaState } from '../crdt/replica.ts';
+import { LIMITS } from '../lib/limits.ts';
 
 /**
  * The same node under a new name; its old events become those of a stranger. The name comes from

@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert';
 import { digestFrom } from '../crdt/digest.ts';
 import { replicaFrom } from '../crdt/metadata.ts';
 import type { Record } from '../crdt/record.ts';
+import { SCHEMA } from '../modules.ts';
 import { Client, read } from '../testing/client.ts';
 import { Cluster, descriptorOf } from '../testing/cluster.ts';
 import type { Rig } from '../testing/rig.ts';
@@ -12,7 +13,7 @@ import type { Rig } from '../testing/rig.ts';
 const HOUR_MS = 3_600_000;
 
 function digestOf(rig: Rig): string {
-  const replica = replicaFrom(rig.facts, 'any');
+  const replica = replicaFrom(SCHEMA, rig.facts, 'any');
   assert.ok(replica !== undefined && 'digest' in replica);
   return digestFrom(replica.digest, 0);
 }

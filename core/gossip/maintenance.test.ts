@@ -1,6 +1,5 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../lib/limits.ts';
 import { encodeDelta } from '../crdt/delta.ts';
 import { digestFrom } from '../crdt/digest.ts';
 import { first, last } from '../crdt/lattice.ts';
@@ -8,7 +7,9 @@ import { replicaFrom } from '../crdt/metadata.ts';
 import type { Record } from '../crdt/record.ts';
 import type { ReplicaState } from '../crdt/replica.ts';
 import type { JsonObject } from '../lib/json.ts';
+import { LIMITS } from '../lib/limits.ts';
 import { DAY_MS } from '../lib/time.ts';
+import { SCHEMA } from '../modules.ts';
 import { Client } from '../testing/client.ts';
 import { Cluster, descriptorOf, urlOf } from '../testing/cluster.ts';
 import { Rig } from '../testing/rig.ts';
@@ -18,7 +19,7 @@ const HOUR_MS = 3_600_000;
 const PAGE = { records: 50, bytes: 100_000 };
 
 function replicaOf(rig: Rig): ReplicaState {
-  const replica = replicaFrom(rig.facts, 'any');
+  const replica = replicaFrom(SCHEMA, rig.facts, 'any');
   assert.ok(replica !== undefined && 'origin' in replica);
   return replica;
 }

@@ -34,7 +34,8 @@ export class Maintenance {
   /** Queues the work that is due. */
   tick(replica: ReplicaState, monoMs: number, out: Effects): void {
     const to = replica.scrub?.to;
-    if (to !== undefined && to !== this.#scrubbing) out.push({ kind: 'queue', input: { kind: 'scrub' } });
+    if (to !== undefined && to !== this.#scrubbing)
+      out.push({ kind: 'queue', input: { kind: 'scrub' } });
     this.#scrubbing = to;
     if (monoMs < this.#adoptAtMonoMs) return;
     this.#adoptAtMonoMs = monoMs + this.#adoptAfterMs;
@@ -77,7 +78,13 @@ export class Maintenance {
     const { replica } = store;
     // The rows must be of this very instant. Under constant writes, the next check tries again.
     if (store.snapshot !== replica && !store.forgetRows()) return;
-    const update = adoptOrphans(replica, viewOf(store), this.#hash, LIMITS.selectionPage, this.#stuck);
+    const update = adoptOrphans(
+      replica,
+      viewOf(store),
+      this.#hash,
+      LIMITS.selectionPage,
+      this.#stuck,
+    );
     out.commit(replica, update);
     if (update.put.length > 0) out.mark('records were settled');
   }

@@ -1,11 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Command } from '../contract/input.ts';
-import { LIMITS } from '../lib/limits.ts';
 import type { Record } from '../crdt/record.ts';
 import { EMPTY_VECTOR } from '../crdt/version-vector.ts';
 import { toHex } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
+import { LIMITS } from '../lib/limits.ts';
+import type { Command } from '../modules.ts';
 import { Client, type JsonBody, read } from '../testing/client.ts';
 import { Cluster, descriptorOf, urlOf } from '../testing/cluster.ts';
 import { nodeRecord } from '../testing/node-record.ts';

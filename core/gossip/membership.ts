@@ -4,15 +4,15 @@
 // start; what was removed never comes back.
 // Never here: writing records (introduction.ts), keys and how they are verified.
 
-import type { GossipEffect } from './contract.ts';
-import { LIMITS } from '../lib/limits.ts';
 import type { Record } from '../crdt/record.ts';
 import { assert } from '../lib/assert.ts';
 import { toHex } from '../lib/bytes.ts';
+import { LIMITS } from '../lib/limits.ts';
+import type { GossipEffect } from './contract.ts';
 import {
+  descriptorIn,
   issuerOf,
   type NodeDescriptor,
-  descriptorIn,
   sameDescriptor,
   sameKeys,
 } from './descriptor.ts';
@@ -46,8 +46,19 @@ const STRANGER: Contact = { node: undefined, failures: 0 };
 /** The part that is safe to use outside the state machine. */
 export type MembershipView = Pick<
   Membership,
-  | 'self' | 'isRemoved' | 'isLoaded' | 'isPassive' | 'members' | 'present' | 'peers' | 'removed'
-  | 'unidentified' | 'urlOf' | 'withIssuer' | 'hasRoomFor' | 'isGenuine'
+  | 'self'
+  | 'isRemoved'
+  | 'isLoaded'
+  | 'isPassive'
+  | 'members'
+  | 'present'
+  | 'peers'
+  | 'removed'
+  | 'unidentified'
+  | 'urlOf'
+  | 'withIssuer'
+  | 'hasRoomFor'
+  | 'isGenuine'
 >;
 
 export class Membership {

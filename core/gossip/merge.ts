@@ -25,7 +25,13 @@ export interface Merger {
   readonly membership: Membership;
 }
 
-export function mergeDelta(store: Store, out: Effects, merger: Merger, peer: string, delta: Delta): SyncResult {
+export function mergeDelta(
+  store: Store,
+  out: Effects,
+  merger: Merger,
+  peer: string,
+  delta: Delta,
+): SyncResult {
   const about = { seen: delta.complete?.vector, clockMs: delta.clockMs };
   const valid = validated(store, out, merger, peer, delta);
   const receipt = valid && received(store, out, merger, peer, valid);
@@ -59,7 +65,13 @@ export function mergeDelta(store: Store, out: Effects, merger: Merger, peer: str
 }
 
 /** The delta with conflicts resolved; undefined if it is invalid. */
-function validated(store: Store, out: Effects, merger: Merger, peer: string, delta: Delta): Delta | undefined {
+function validated(
+  store: Store,
+  out: Effects,
+  merger: Merger,
+  peer: string,
+  delta: Delta,
+): Delta | undefined {
   const { validator, membership, conflicts } = merger;
   if (hasTooManyOrigins(store.replica, delta)) {
     out.log('error', 'peer reported too many origins', { peer });
@@ -89,7 +101,13 @@ function validated(store: Store, out: Effects, merger: Merger, peer: string, del
 }
 
 /** Undefined if the peer claims more writes of ours than we can have made. */
-function received(store: Store, out: Effects, { hash }: Merger, peer: string, delta: Delta): Receipt | undefined {
+function received(
+  store: Store,
+  out: Effects,
+  { hash }: Merger,
+  peer: string,
+  delta: Delta,
+): Receipt | undefined {
   const expiredMs = store.now.wallMs - LIMITS.expiredRetentionMs;
   const receipt = receive(store.replica, viewOf(store), hash, peer, delta, expiredMs);
   if (receipt.result !== 'forgotten' || mayReincarnate(store.replica)) return receipt;
@@ -106,7 +124,8 @@ function forgeryIn(record: Record, membership: Membership): string | undefined {
   const descriptor = descriptorIn(record);
   const isSigned =
     descriptor?.node === record.id &&
-    (sameDescriptor(membership.members.get(record.id), descriptor) || membership.isGenuine(descriptor));
+    (sameDescriptor(membership.members.get(record.id), descriptor) ||
+      membership.isGenuine(descriptor));
   return isSigned ? undefined : 'node.descriptor';
 }
 
@@ -116,9 +135,15 @@ function hasTooManyOrigins(state: ReplicaState, { complete }: Delta): boolean {
   return joinVectors(vectorOf(state), complete.vector).size >= MAX_ORIGINS;
 }
 
-function markMerge(before: ReplicaState, out: Effects, peer: string, { put, result, state }: Receipt): void {
+function markMerge(
+  before: ReplicaState,
+  out: Effects,
+  peer: string,
+  { put, result, state }: Receipt,
+): void {
   if (put.length > 0) out.mark('records merged from a peer');
-  if (put.some(({ dot }) => dot.origin === before.origin)) out.mark('concurrent versions were joined');
+  if (put.some(({ dot }) => dot.origin === before.origin))
+    out.mark('concurrent versions were joined');
   if (result === 'merged') out.mark('a page was not the last');
   if (before.pulls.get(peer)?.scan && !state.pulls.has(peer)) out.mark('a full reconciliation ran');
 }

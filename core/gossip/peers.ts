@@ -70,7 +70,13 @@ export class Peers {
   }
 
   /** Takes in the result of a request or a response, and syncs again if the peer has more. */
-  synced(peer: string, isResponse: boolean, result: SyncResult, monoMs: number, out: Effects): void {
+  synced(
+    peer: string,
+    isResponse: boolean,
+    result: SyncResult,
+    monoMs: number,
+    out: Effects,
+  ): void {
     const { followUp, seen, agrees, origin } = result;
     if (followUp !== 'reject') this.#rounds.heard(peer, monoMs, seen);
     if (followUp === 'reject' || followUp === 'lost') {

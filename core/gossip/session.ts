@@ -3,7 +3,13 @@
 // Invariant: a delta is built from one instant, so its rows and its version vector belong together.
 // Never here: when to sync (rounds.ts), or what goes into a delta (core/crdt/serve.ts).
 
-import { type Delta, decodeDelta, decodeRequest, encodeDelta, encodeRequest } from '../crdt/delta.ts';
+import {
+  type Delta,
+  decodeDelta,
+  decodeRequest,
+  encodeDelta,
+  encodeRequest,
+} from '../crdt/delta.ts';
 import { syncRequest } from '../crdt/receive.ts';
 import { vectorOf } from '../crdt/replica.ts';
 import { type DeltaLimits, isNewcomer, serve } from '../crdt/serve.ts';
@@ -49,7 +55,8 @@ export function startSync(store: Store, out: Effects, sessions: Sessions, sync: 
   // After a divergence the peer may need repair too, and it compares digests only in a delta.
   const isDiverged = pull?.everything === true && pull.cursor === null && seen !== null;
   const encoder = sessions.codecs.of(peer).speech(sessions.sha256);
-  const delta = isDiverged || (isOurs && pull === undefined) ? pushFor(store, sessions, seen) : null;
+  const delta =
+    isDiverged || (isOurs && pull === undefined) ? pushFor(store, sessions, seen) : null;
   if (delta !== null && lacks) out.mark('a call carried what the peer lacked');
   // A peer that we have not heard from may only know an old key of ours, so it gets our record.
   const greeting = seen === null ? nodeRecordDelta(store, node) : null;
@@ -59,7 +66,13 @@ export function startSync(store: Store, out: Effects, sessions: Sessions, sync: 
 }
 
 /** Merges the delta that came with a request. */
-export function receivePush(store: Store, out: Effects, sessions: Sessions, peer: string, json: Json): Answered {
+export function receivePush(
+  store: Store,
+  out: Effects,
+  sessions: Sessions,
+  peer: string,
+  json: Json,
+): Answered {
   const decoder = sessions.codecs.of(peer).listen(sessions.sha256);
   const delta = decodeDelta(store.replica.schema, json, decoder);
   if (decoder.isLost) return RESEND;
@@ -69,7 +82,13 @@ export function receivePush(store: Store, out: Effects, sessions: Sessions, peer
 }
 
 /** Answers a request. With `piggyback` limits, the delta is smaller and has no key scan. */
-export function answerRequest(store: Store, sessions: Sessions, peer: string, json: Json, piggyback?: DeltaLimits): Answered {
+export function answerRequest(
+  store: Store,
+  sessions: Sessions,
+  peer: string,
+  json: Json,
+  piggyback?: DeltaLimits,
+): Answered {
   const codec = sessions.codecs.of(peer);
   const decoder = codec.listen(sessions.sha256);
   const request = decodeRequest(json, decoder);
@@ -89,7 +108,13 @@ export function answerRequest(store: Store, sessions: Sessions, peer: string, js
 }
 
 /** Merges the delta that a peer responded with. */
-export function receiveResponse(store: Store, out: Effects, sessions: Sessions, peer: string, json: Json): SyncResult {
+export function receiveResponse(
+  store: Store,
+  out: Effects,
+  sessions: Sessions,
+  peer: string,
+  json: Json,
+): SyncResult {
   const codec = sessions.codecs.of(peer);
   const decoder = codec.listen(sessions.sha256);
   const delta = wantsInFull(json) ? undefined : decodeDelta(store.replica.schema, json, decoder);

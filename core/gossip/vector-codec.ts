@@ -6,7 +6,6 @@
 // Invariant: a name stands for one vector on every node and for ever, so what is understood is what
 // was meant; memory only decides how long a message is.
 
-import { LIMITS } from '../lib/limits.ts';
 import type { VectorDecoder, VectorEncoder } from '../crdt/delta.ts';
 import {
   type Difference,
@@ -20,6 +19,7 @@ import {
 } from '../crdt/version-vector.ts';
 import { toBase64Url } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
+import { LIMITS } from '../lib/limits.ts';
 
 type Sha256 = (text: string) => Uint8Array;
 

@@ -4,20 +4,21 @@
 // has it.
 
 import { type Effect, type EffectOf, goesAhead, type WebResponse } from '../contract/effect.ts';
-import type { Command, Input } from '../contract/input.ts';
 import type { IssueAnswer } from '../contract/issuance.ts';
 import type { ValidationResult } from '../contract/validation.ts';
 import { unreachable } from '../lib/assert.ts';
 import { InFlight } from '../lib/in-flight.ts';
 import type { Json } from '../lib/json.ts';
+import type { Command, Input, ResultOf } from '../modules.ts';
 import type { Failed } from '../runtime/commit-log.ts';
 import { type Ended, Exchanges } from '../runtime/exchanges.ts';
 import { Executor, type StateMachine } from '../runtime/executor.ts';
+import type { Result } from '../runtime/result.ts';
 import { inputOf, type PeerRequest } from './peer-calls.ts';
 import type { HostPorts } from './ports.ts';
 
 /** Receives undefined if the node stopped before it could respond. */
-export type Answered = (response: WebResponse | undefined) => void;
+export type Answered<T = WebResponse> = (answer: T | undefined) => void;
 
 /** Peer requests in progress: deltas being built, and nonces being redeemed for other nodes. */
 const MAX_EXCHANGES = 4_096;
@@ -43,7 +44,7 @@ export function waitsForDisk(effect: Effect): boolean {
 export class Host {
   readonly executor: Executor<Input, Effect>;
   readonly #ports: HostPorts;
-  readonly #requests = new InFlight<Answered>();
+  readonly #requests = new InFlight<Answered<WebResponse | Result>>();
   readonly #exchanges: Exchanges<{ readonly answer: Json }>;
   /** The open exchanges whose replies carry votes. */
   readonly #polls = new Set<number>();
@@ -70,8 +71,9 @@ export class Host {
   }
 
   /** Registers a request and returns its number. The caller then submits the input. */
-  open(answered: Answered): number {
-    if (!this.executor.isStopped) return this.#requests.add(answered);
+  open<T extends WebResponse | Result = WebResponse>(answered: Answered<T>): number {
+    // The node answers a request with `respond`, and a command with its `result`.
+    if (!this.executor.isStopped) return this.#requests.add(answered as Answered<unknown>);
     answered(undefined);
     return 0;
   }
@@ -82,8 +84,8 @@ export class Host {
   }
 
   /** Runs an admin command. `by` names the operator, for the log. */
-  command(command: Command, answered: Answered, by?: string): void {
-    const request = this.open(answered);
+  command<C extends Command>(command: C, answered: Answered<ResultOf<C>>, by?: string): void {
+    const request = this.open(answered as Answered<Result>);
     this.submit({ kind: 'command', request, command, ...(by !== undefined && { by }) });
   }
 
@@ -116,6 +118,9 @@ export class Host {
         break;
       case 'respond':
         this.#requests.take(effect.request)?.(effect.response);
+        break;
+      case 'result':
+        this.#requests.take(effect.request)?.(effect.result);
         break;
       case 'reply':
         this.#exchanges.end(effect.exchange, { answer: effect.page });

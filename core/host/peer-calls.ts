@@ -2,9 +2,10 @@
 // Invariant: a call ends in exactly one input, with the response or the reason why there is none.
 
 import type { EffectOf, Relayed } from '../contract/effect.ts';
-import type { Input, Unanswered } from '../contract/input.ts';
+import type { Unanswered } from '../contract/input.ts';
 import type { NodeDescriptor } from '../gossip/descriptor.ts';
 import type { Json } from '../lib/json.ts';
+import type { Input } from '../modules.ts';
 
 export type PeerCall = EffectOf<'send-sync' | 'relay' | 'redeem' | 'send-handshake' | 'poll'>;
 

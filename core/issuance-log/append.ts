@@ -3,8 +3,8 @@
 // Invariant: all of it is written in one transaction with the votes after it, so a log that was
 // broken off anywhere goes on as it is.
 
+import type { Transaction } from '../contract/akamu.ts';
 import { toBase64 } from '../lib/bytes.ts';
-import type { Transaction } from '../runtime/transaction.ts';
 import {
   batchKey,
   placeKey,

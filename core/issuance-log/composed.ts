@@ -3,13 +3,13 @@
 // that says nothing does it (MTC, Log Entries: any entry may).
 // Invariant: no certificate gets into the log twice, for whoever writes has all of it.
 
+import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { First } from '../crdt/lattice.ts';
 import type { RecordKey } from '../crdt/record.ts';
 import type { Membership } from '../gossip/membership.ts';
 import { equalBytes, fromBase64 } from '../lib/bytes.ts';
 import { certificateSpec } from '../object/records.ts';
-import type { Transaction } from '../runtime/transaction.ts';
 import { certificateEntry, nullEntry } from './entry.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { roomAt } from './message.ts';

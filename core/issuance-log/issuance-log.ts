@@ -3,9 +3,9 @@
 // Invariant: everything here is lost with the process, but for `durable`, which is as the row of the
 // votes has it.
 
-import type { RangeQuery } from '../contract/effect.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { LogPolicy } from '../contract/log.ts';
+import type { RangeQuery } from '../crdt/columns.ts';
 import { Backlog } from './backlog.ts';
 import { FORMAT } from './format.ts';
 import type { Learner } from './learner.ts';

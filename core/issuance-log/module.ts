@@ -1,96 +1,94 @@
-// The inputs that are about the issuance log, each to its handler.
+// The issuance log module: its jobs, its lease, and the messages of its consensus protocol.
 // Invariant: a member's question is always answered, or its host would wait.
 
-import { type Input, type JobInput, LOG_CHORES } from '../contract/input.ts';
+import type { Context, Module, Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
-import type { Metadata } from '../crdt/metadata.ts';
-import type { RecordKey } from '../crdt/record.ts';
-import type { Gossip } from '../gossip/gossip.ts';
-import type { Leases } from '../lease/leases.ts';
-import type { Transaction } from '../runtime/transaction.ts';
+import type { LogOrder, SignedLog } from '../contract/log.ts';
+import type { Commit, Page } from '../runtime/module.ts';
+import type { IssuanceLog } from './issuance-log.ts';
 import { readQuestion } from './message.ts';
 import { answerPoll, missAnswer, takeAnswer } from './polls.ts';
+import { followPolicy, logOf } from './replica.ts';
 import { checkpointKey } from './rows.ts';
-import { seizeSlot, slotKey } from './slot-lease.ts';
+import { slotExpired } from './slot-lease.ts';
+import { logStatus } from './status.ts';
 import { growthKey } from './steps.ts';
 import { beginWalk, walk } from './walk.ts';
-import { type LogReplica, work } from './work.ts';
+import { work } from './work.ts';
 
-export type LogInput = Extract<
-  Input,
-  { kind: 'poll-asked' | 'polled' | 'unpolled' | 'log-signed' }
->;
+export const issuanceLog = {
+  commands: { 'log-status': { run: logStatus, runsUnready: true } },
+  jobs: {
+    log: {
+      timer: {
+        nextMonoMs: (node) => logOf(node)?.log.nextMonoMs ?? Number.POSITIVE_INFINITY,
+        takeDue: (node) => logOf(node)?.log.takeDue(node.now.monoMs) ?? false,
+      },
+      run: advance,
+    },
+    'log-walk': {
+      isScan: true,
+      pauses: (tx) => !tx.memory.waited || logOf(tx.node)?.log.backlog.isFull === true,
+      run: (tx, page) => {
+        const replica = logOf(tx.node);
+        return replica && walk(tx, replica.log, page);
+      },
+    },
+  },
+  leases: { log: slotExpired },
+  inputs: {
+    'poll-asked': (tx, input) => {
+      if (tx.node.gossip?.membership.removed.has(input.from)) return {};
+      const log = logOf(tx.node)?.log;
+      const after = answerPoll(tx, log, input, tx.unready === undefined);
+      return after === 'wait' ? { wait: { key: growthKey(log!), ms: LIMITS.logRetryMs } } : {};
+    },
+    polled: (tx, input) => {
+      const log = startedLog(tx);
+      if (log !== undefined) takeAnswer(tx, tx.node.gossip!, log, input);
+    },
+    unpolled: (tx, { peer, question, why }) => {
+      const log = startedLog(tx);
+      if (log === undefined) return;
+      if (why === 'not understood') tx.gossip({ kind: 'legacy', peer });
+      missAnswer(tx, tx.node.gossip!, log, readQuestion(question, log.slot!.node)!, peer);
+    },
+  },
+  configured: followPolicy,
+  committed,
+} satisfies Module;
 
-export function isLogChore({ job: chore }: JobInput): boolean {
-  return LOG_CHORES.some((name) => name === chore);
+/** Stores a checkpoint that the host has signed. */
+export function noteSigned(tx: Transaction, order: LogOrder, { note }: SignedLog): void {
+  const log = startedLog(tx);
+  if (log === undefined) return;
+  const { kind, id } = checkpointKey(order.log);
+  tx.create(kind, id, { size: order.size, note, atMs: tx.now.wallMs });
+  log.signed = order.size;
+  log.isSigning = false;
+  log.hurry(tx.now.monoMs);
 }
 
-/** `wait`: run it again when that changes, or the time is over. */
-export function handleLog(
-  tx: Transaction,
-  keeper: LogReplica | undefined,
-  cluster: Gossip | undefined,
-  input: LogInput,
-  isReady: boolean,
-): { readonly wait?: { readonly key: RecordKey; readonly ms: number } } {
-  const log = keeper?.log;
-  if (input.kind === 'poll-asked') {
-    const isRemoved = cluster?.membership.removed.has(input.from) === true;
-    const after = isRemoved ? undefined : answerPoll(tx, log, input, isReady);
-    return after === 'wait' ? { wait: { key: growthKey(log!), ms: LIMITS.logRetryMs } } : {};
-  }
-  // What was asked for under another configuration is of no use to a log that has yet to begin.
-  if (log?.durable === undefined) return {};
-  if (input.kind === 'log-signed') {
-    const { order, signed } = input;
-    const { kind, id } = checkpointKey(order.log);
-    tx.create(kind, id, { size: order.size, note: signed.note, atMs: tx.now.wallMs });
-    log.signed = order.size;
-    log.isSigning = false;
-    log.hurry(tx.now.monoMs);
-  } else if (input.kind === 'polled') takeAnswer(tx, cluster!, log, input);
-  else {
-    if (input.why === 'not understood') cluster!.noteOlder(input.peer);
-    const asked = readQuestion(input.question, log.slot!.node);
-    missAnswer(tx, cluster!, log, asked!, input.peer);
-  }
-  return {};
+/** A log that has not started yet ignores answers to what was asked under an earlier policy. */
+function startedLog(tx: Transaction): IssuanceLog | undefined {
+  const log = logOf(tx.node)?.log;
+  return log?.durable && log;
 }
 
-/** The node's own work on the log. Returns what is to follow. */
-export function doLogChore(
-  tx: Transaction,
-  keeper: LogReplica | undefined,
-  chore: JobInput,
-  isReady: boolean,
-): JobInput | undefined {
-  if (keeper === undefined) return undefined;
-  const { log } = keeper;
-  if (chore.job === 'log-walk') return walk(tx, log, chore);
-  if (work(tx, keeper, isReady)) return chore;
-  if (log.takeLeftOutOrders()) return { ...chore, job: 'reissue', afterId: '' };
-  return beginWalk(log, chore);
+function advance(tx: Transaction, page: Page): (Page & { readonly job?: string }) | undefined {
+  const replica = logOf(tx.node);
+  if (replica === undefined) return undefined;
+  if (work(tx, replica, tx.unready === undefined)) return page;
+  if (replica.log.takeLeftOutOrders()) return { ...page, job: 'resume-order' };
+  return beginWalk(replica.log, page);
 }
 
-/** The lease on the write slot has lapsed; other records of that kind mean nothing. */
-export function lapseSlot(
-  tx: Transaction,
-  keeper: LogReplica | undefined,
-  leases: Leases | undefined,
-  record: RecordKey,
-): boolean {
-  if (record.kind !== 'lease') return false;
-  const { log, cluster } = keeper ?? {};
-  if (log !== undefined && slotKey(log).id === record.id) seizeSlot(tx, log, cluster!);
-  else leases?.forget(record);
-  return true;
-}
-
-/**
- * A peer has told of events that an earlier process of this node has made, and its database does not
- * have: it is an older one, and so are the votes in it.
- */
-export function noticeLoss({ log, node }: LogReplica, facts: Metadata): void {
-  const own = `replica/seen/${node}.`;
-  for (const name of facts.keys()) if (name.startsWith(own)) log.doubt();
+function committed(node: Context, { records, metadata, isMerge }: Commit): void {
+  const log = logOf(node)?.log;
+  if (log === undefined) return;
+  for (const { kind, id } of records) if (kind === 'certificate') log.lacks(id, node.now.monoMs);
+  if (!isMerge) return;
+  // A peer has writes of an earlier process of ours that this database lacks, so its votes are stale too.
+  const own = `replica/seen/${node.options.node}.`;
+  for (const name of metadata.keys()) if (name.startsWith(own)) log.doubt();
 }

@@ -3,11 +3,11 @@
 // Invariant: a vote is on disk before it is told; nobody votes with a node whose log has other
 // entries; an answer is taken for no other question than its own.
 
-import type { Input } from '../contract/input.ts';
+import type { Transaction } from '../contract/akamu.ts';
+import type { InputOf } from '../contract/input.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Gossip } from '../gossip/gossip.ts';
 import { toBase64 } from '../lib/bytes.ts';
-import type { Transaction } from '../runtime/transaction.ts';
 import { isFalse } from './composed.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { Learner, type Word } from './learner.ts';
@@ -24,8 +24,6 @@ import { batchKey } from './rows.ts';
 import { advance } from './steps.ts';
 import { type Batch, type Question, remembers } from './votes.ts';
 import type { SlotEffect } from './write-slot.ts';
-
-type InputOf<K extends Input['kind']> = Extract<Input, { kind: K }>;
 
 function ask(tx: Transaction, cluster: Gossip, to: string, question: LogQuestion): void {
   const url = cluster.membership.urlOf(to);
@@ -57,7 +55,7 @@ export function inquire(tx: Transaction, cluster: Gossip, log: IssuanceLog): voi
   const { place, accepted } = votes;
   const { membership, rounds } = cluster;
   const peers = membership.peers.filter((peer) => {
-    return rounds.isReachable(peer) && !cluster.isLegacy(peer);
+    return rounds.isReachable(peer) && !cluster.peers.isLegacy(peer);
   });
   const have = accepted && digestOf(tx, accepted.batch);
   for (const to of peers) {

@@ -3,13 +3,14 @@
 // that reaches no majority loses it.
 // Invariant: it saves votes that get in each other's way, and decides nothing.
 
+import type { Transaction } from '../contract/akamu.ts';
 import type { RecordKey } from '../crdt/record.ts';
-import type { Gossip } from '../gossip/gossip.ts';
-import { ownerOf } from '../lease/leases.ts';
+import { leaseOf, mayTakeOver } from '../lease/leases.ts';
 import { tagOf } from '../object/creator.ts';
-import type { Transaction } from '../runtime/transaction.ts';
+import { claimed, holdsLease, leaseState, renewed, takeOver } from '../runtime/leases.ts';
 import { hasWork } from './composed.ts';
 import type { IssuanceLog } from './issuance-log.ts';
+import { logOf } from './replica.ts';
 import { orderIn } from './rows.ts';
 import { remembers } from './votes.ts';
 
@@ -17,63 +18,56 @@ export function slotKey({ policy }: IssuanceLog): RecordKey {
   return { kind: 'lease', id: `log/${policy.id}` };
 }
 
-/** After a start: the lease counts from now. */
-export function watchSlot(tx: Transaction, log: IssuanceLog, { leases }: Gossip): void {
-  const lease = tx.stored(slotKey(log));
-  if (lease !== undefined) leases.observe(lease, tx.now.monoMs);
-}
-
 /**
  * Whether this node may write. Where nobody has written for long, it also may if a client waits for an
  * order that it has made: that is one node, so they do not all begin at once. The only voter always may:
  * whoever else holds the slot is further on, and needs it there.
  */
-export function holdsSlot(tx: Transaction, log: IssuanceLog, { leases }: Gossip): boolean {
+export function holdsSlot(tx: Transaction, log: IssuanceLog): boolean {
   const { kind, id } = slotKey(log);
   const lease = tx.get(kind, id);
   const { monoMs } = tx.now;
   if (monoMs < log.awayMonoMs) return false;
-  if (lease === undefined || leases.isHeld(lease, monoMs)) return true;
+  if (lease === undefined || holdsLease(tx, lease)) return true;
   if (log.slot!.votes.voters.length === 1) return true;
   const own = tagOf(log.slot!.node);
   const isAwaited = log.orders.first(log.orders.size).some((name) => {
     return orderIn(name)?.startsWith(own) === true;
   });
-  return isAwaited && leases.lapsedMs(lease, monoMs) !== undefined;
+  return isAwaited && mayTakeOver(leaseState(tx, lease));
 }
 
-/** The first that writes claims the slot; later on it says that it is still there. */
-export function renewSlot(tx: Transaction, log: IssuanceLog, { leases }: Gossip): void {
+/** The first writer claims the slot, and renews it for as long as the log grows. */
+export function renewSlot(tx: Transaction, log: IssuanceLog): void {
   const { kind, id } = slotKey(log);
   const lease = tx.get(kind, id);
-  if (lease === undefined) {
-    tx.create(kind, id, { claim: leases.claimed({ kind, id, fields: {} }, tx.timestamp()).owner });
-  } else if (!leases.isHeld(lease, tx.now.monoMs)) {
-    tx.put(kind, id, { claim: leases.claimed(lease, tx.timestamp()).owner });
-  } else if (log.size > log.renewedSize && leases.isAging(lease, tx.now.monoMs)) {
-    tx.put(kind, id, { claim: leases.continued(lease, tx.timestamp()).owner });
+  if (lease === undefined || !holdsLease(tx, lease)) {
+    tx.put(kind, id, claimed(tx, lease ?? { kind, id, fields: {} }));
+  } else if (log.size > log.renewedSize && leaseState(tx, lease) === 'aging') {
+    tx.put(kind, id, renewed(tx, lease));
     log.renewedSize = log.size;
   }
 }
 
 /**
- * Takes the slot over: from a node that has not written for too long, if there is something to write; from
- * one that has left it, in any case, so that whoever writes next need not ask whose it is.
+ * Takes over the slot from an idle holder if there is something to write. A released slot is always
+ * taken over, so that the next write does not have to settle who holds it.
  */
-export function seizeSlot(tx: Transaction, log: IssuanceLog, { leases, membership }: Gossip): void {
-  const { kind, id } = slotKey(log);
-  const lease = tx.get(kind, id);
+export function slotExpired(tx: Transaction, key: RecordKey): void {
+  const { log, cluster } = logOf(tx.node) ?? {};
   const { monoMs } = tx.now;
+  if (log === undefined || slotKey(log).id !== key.id) {
+    tx.node.leases!.step(monoMs, { kind: 'removed', key });
+    return;
+  }
+  const lease = tx.stored(key);
   const { node, votes } = log.slot ?? {};
   const mayVote = votes?.voters.includes(node!) === true && remembers(votes);
-  if (!mayVote || monoMs < log.awayMonoMs) return;
-  if (lease === undefined || leases.lapsedMs(lease, monoMs) === undefined) return;
-  const isLeft = ownerOf(lease)?.released === true;
-  if (!isLeft && (!hasWork(log, node!, membership) || monoMs < log.writeMonoMs)) return;
-  tx.put(kind, id, { claim: leases.claimed(lease, tx.timestamp()).owner });
-  tx.mark(
-    isLeft ? 'the write slot of the log was left' : 'the write slot of the log was taken over',
-  );
+  if (lease === undefined || !mayVote || monoMs < log.awayMonoMs) return;
+  const isLeft = leaseOf(lease)?.released === true;
+  if (!isLeft && (!hasWork(log, node!, cluster!.membership) || monoMs < log.writeMonoMs)) return;
+  if (!takeOver(tx, lease)) return;
+  tx.mark(`the write slot of the log was ${isLeft ? 'left' : 'taken over'}`);
   log.isWanting = true;
   log.hurry(log.writeMonoMs);
 }

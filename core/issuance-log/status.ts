@@ -2,15 +2,16 @@
 // whether it goes on, with the reason in words if it does not.
 // Invariant: looking changes nothing. Never here: what was signed, which the database says.
 
-import type { WebResponse } from '../contract/effect.ts';
+import type { Context, Transaction } from '../contract/akamu.ts';
+import type { Result } from '../runtime/result.ts';
 import { done, refusal } from '../runtime/result.ts';
-import type { Transaction } from '../runtime/transaction.ts';
 import { FORMAT } from './format.ts';
 import type { IssuanceLog } from './issuance-log.ts';
+import type { LogReplica } from './replica.ts';
+import { logOf } from './replica.ts';
 import { placeKey } from './rows.ts';
 import { isBeyondRecall } from './vote-file.ts';
 import { remembers } from './votes.ts';
-import type { LogReplica } from './work.ts';
 
 /** A node that decides with others what comes next in the log. */
 export interface Voter {
@@ -37,12 +38,8 @@ export interface LogStatus {
 
 const LOST = 'its database or its log-votes file is out of date';
 
-/** `unready`: why this node does not serve, if it does not. */
-export function logStatus(
-  tx: Transaction,
-  keeper: LogReplica | undefined,
-  unready: string | undefined,
-): WebResponse {
+export function logStatus(tx: Transaction): Result<LogStatus> {
+  const [keeper, { unready }] = [logOf(tx.node), tx];
   if (keeper === undefined)
     return refusal('not_enabled', 'the issuance log is not enabled', 'set [mtc] enabled = true');
   const { log } = keeper;
@@ -51,21 +48,17 @@ export function logStatus(
   const waiting = countWaiting(tx, log);
   const voters = log.slot!.votes.voters.map((node) => voterOf(keeper, node, unready));
   return done({
-    ...{
-      size: log.size,
-      waiting,
-      isCounting: log.walkedTo !== undefined,
-      stopped: reasonToStop(voters),
-    },
-    voters: voters.map((voter) => ({ ...voter })),
-  } satisfies LogStatus);
+    size: log.size,
+    waiting,
+    isCounting: log.walkedTo !== undefined,
+    stopped: reasonToStop(voters),
+    voters,
+  });
 }
 
 /** Why the log does not grow, as far as can be said without reading; undefined: it does, or there is none. */
-export function stoppedLog(
-  keeper: LogReplica | undefined,
-  unready: string | undefined,
-): string | undefined {
+export function stoppedLog(node: Context): string | undefined {
+  const [keeper, { unready }] = [logOf(node), node];
   if (keeper?.log.durable === undefined) return undefined;
   const { voters } = keeper.log.slot!.votes;
   return reasonToStop(voters.map((node) => voterOf(keeper, node, unready))) ?? undefined;

@@ -2,9 +2,9 @@
 // Invariant: votes, and a batch that they lead to, are written in one transaction, before anything
 // that shows them; a step that lacks a row leaves no trace.
 
+import type { Transaction } from '../contract/akamu.ts';
 import type { RecordKey } from '../crdt/record.ts';
 import { assert } from '../lib/assert.ts';
-import type { Transaction } from '../runtime/transaction.ts';
 import { append } from './append.ts';
 import type { DurableVotes, IssuanceLog } from './issuance-log.ts';
 import { readLogged, votesKey } from './rows.ts';

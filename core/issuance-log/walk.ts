@@ -6,11 +6,11 @@
 // Invariant: a page at a time, and none while there is no room for it; what is noted speaks for all
 // certificates that the vector covers.
 
-import type { JobInput } from '../contract/input.ts';
+import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
-import type { Fields } from '../crdt/merge.ts';
+import type { Fields } from '../crdt/record.ts';
 import { storedVector, vectorOf } from '../crdt/replica.ts';
-import type { Transaction } from '../runtime/transaction.ts';
+import type { Page } from '../runtime/module.ts';
 import { FORMAT } from './format.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { knownKey, placeKey } from './rows.ts';
@@ -52,7 +52,7 @@ export function goOnFrom(tx: Transaction, log: IssuanceLog, fields: Fields | und
 }
 
 /** The chore that looks for what the log may lack; undefined when all is known, or one is under way. */
-export function beginWalk(log: IssuanceLog, chore: JobInput): JobInput | undefined {
+export function beginWalk(log: IssuanceLog, chore: Page): (Page & { job: string }) | undefined {
   if (log.walkedTo !== undefined) return undefined;
   if (log.backlog.takeIncomplete()) log.news = [];
   else if (log.news.length === 0) return undefined;
@@ -61,7 +61,7 @@ export function beginWalk(log: IssuanceLog, chore: JobInput): JobInput | undefin
 }
 
 /** Looks at one page. Returns the chore for the next one. */
-export function walk(tx: Transaction, log: IssuanceLog, chore: JobInput): JobInput | undefined {
+export function walk(tx: Transaction, log: IssuanceLog, chore: Page): Page | undefined {
   // Begun for a log that was switched off meanwhile.
   if (log.walkedTo !== chore.afterId) return undefined;
   const isOfNews = log.news.length > 0;

@@ -2,17 +2,18 @@
 // have chosen, writes while the slot is its own, and has the log signed as it has it.
 // Invariant: nothing here is waited for by an order; all of it can be done twice without harm.
 
+import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { LogSubtree } from '../contract/log.ts';
-import type { Gossip } from '../gossip/gossip.ts';
 import { fromBase64, toBase64 } from '../lib/bytes.ts';
-import type { Transaction } from '../runtime/transaction.ts';
+import { watch } from '../runtime/leases.ts';
 import { tilesOf } from './append.ts';
 import { composed } from './composed.ts';
 import type { DurableVotes, IssuanceLog } from './issuance-log.ts';
 import { askVoters, inquire } from './polls.ts';
+import type { LogReplica } from './replica.ts';
 import { checkpointKey, knownKey, votesKey } from './rows.ts';
-import { holdsSlot, renewSlot, watchSlot } from './slot-lease.ts';
+import { holdsSlot, renewSlot, slotKey } from './slot-lease.ts';
 import { advance, keep, save } from './steps.ts';
 import { coveringSubtrees } from './subtree.ts';
 import { subtreeHash } from './tiles.ts';
@@ -20,14 +21,6 @@ import { emptyHash } from './tree-hash.ts';
 import { countBeyond, hasLostVotes, isBeyondRecall, isFarBehind, leftAt } from './vote-file.ts';
 import { firstVotes, forgetful, remembers } from './votes.ts';
 import { goOnFrom } from './walk.ts';
-
-export interface LogReplica {
-  readonly log: IssuanceLog;
-  /** The id of this node. */
-  readonly node: string;
-  /** Undefined when it works alone. */
-  readonly cluster: Gossip | undefined;
-}
 
 /**
  * Does one thing that is due, if there is one; then it is to be called again. `isReady`: this node
@@ -69,7 +62,7 @@ function begin(tx: Transaction, { log, node, cluster }: LogReplica): void {
   const first = { votes: firstVotes([founder]), head, epoch: 0, voter: node, count: 0 };
   const durable = found === undefined ? first : asVoter(found, node);
   const signed = tx.get(checkpoint.kind, checkpoint.id)?.fields['size'] ?? 0;
-  if (cluster !== undefined) watchSlot(tx, log, cluster);
+  if (cluster !== undefined) watch(tx.node, tx.stored(slotKey(log)));
   log.begin(node, durable, signed as number);
   goOnFrom(tx, log, tx.get(known.kind, known.id)?.fields);
   const isLost = hasLostVotes(durable, log.policy.voteFile);
@@ -131,7 +124,7 @@ function write(tx: Transaction, { log, node, cluster }: LogReplica): void {
   const { lacking } = log;
   const batch =
     isVoter && isSure ? (asking?.wish ?? composed(tx, log, node, cluster?.membership)) : undefined;
-  const mayWrite = batch !== undefined && (cluster === undefined || holdsSlot(tx, log, cluster));
+  const mayWrite = batch !== undefined && (cluster === undefined || holdsSlot(tx, log));
   if (mayWrite || (isVoter && !isSure && !isBeyondRecall(log.durable!))) {
     const effects = advance(
       tx,
@@ -139,7 +132,7 @@ function write(tx: Transaction, { log, node, cluster }: LogReplica): void {
       mayWrite ? { kind: 'write', epoch: log.epoch, batch } : { kind: 'recall' },
     );
     if (cluster !== undefined) askVoters(tx, cluster, log, effects);
-    if (cluster !== undefined && mayWrite) renewSlot(tx, log, cluster);
+    if (cluster !== undefined && mayWrite) renewSlot(tx, log);
     // The answers may be lost.
     if (log.size === votes.place) log.writeMonoMs = tx.now.monoMs + LIMITS.logRetryMs;
   } else {

@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { claim } from '../crdt/lattice.ts';
 import type { Record } from '../crdt/record.ts';
-import { type Candidates, Leases } from './leases.ts';
+import { Leases } from './leases.ts';
 
 const TTL_MS = 100_000;
 /** Others wait one part in twenty longer. */

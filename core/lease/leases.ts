@@ -56,7 +56,11 @@ export type LeaseState = keyof typeof TRANSITIONS;
 
 /** A request changes nothing until its write comes back as `stored`. */
 export type LeaseRequest =
-  | { readonly kind: 'claim' | 'renew' | 'take-over'; readonly record: Draft; readonly at: Timestamp }
+  | {
+      readonly kind: 'claim' | 'renew' | 'take-over';
+      readonly record: Draft;
+      readonly at: Timestamp;
+    }
   | { readonly kind: 'release'; readonly record: Draft };
 
 export type LeaseInput =
@@ -126,7 +130,9 @@ export class Leases {
 
   /** The records whose leases this node has. */
   get own(): readonly RecordKey[] {
-    return [...this.#watched.values()].filter(({ lease }) => this.#isOwn(lease)).map(({ key }) => key);
+    return [...this.#watched.values()]
+      .filter(({ lease }) => this.#isOwn(lease))
+      .map(({ key }) => key);
   }
 
   stateOf(record: Draft, monoMs: number): LeaseState {
@@ -178,7 +184,11 @@ export class Leases {
     if (action === undefined) return NONE;
     assert(action === 'claim' || this.#isOwn(before), 'only the holder renews or releases');
     const lease =
-      request.kind === 'release' ? released(before!) : action === 'renew' ? renewed(before!) : claim(before, request.at, this.#options.node);
+      request.kind === 'release'
+        ? released(before!)
+        : action === 'renew'
+          ? renewed(before!)
+          : claim(before, request.at, this.#options.node);
     if (request.kind === 'take-over' && before && LATTICES.lease.leq(lease, before)) {
       return [{ kind: 'exhausted' }];
     }

@@ -2,12 +2,14 @@
 // on duty next does not tell it again.
 // Invariant: moments only grow.
 
-import type { WebResponse } from '../contract/effect.ts';
-import type { NoticeCommand } from '../contract/input.ts';
+import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
+import { field, kind } from '../crdt/kind.ts';
 import type { Record } from '../crdt/record.ts';
-import { done, notReady, refusal } from '../runtime/result.ts';
-import type { Transaction } from '../runtime/transaction.ts';
+import { done, refusal } from '../runtime/result.ts';
+
+/** When a notification was last sent, and when its cause was last seen to be over. Never deleted. */
+export const NOTICE = kind('notice', { fields: { told: field.max, over: field.max } });
 
 const ID = /^[\x21-\x7e]{1,200}$/;
 
@@ -19,13 +21,13 @@ export function toldIn({ fields }: Pick<Record, 'fields'>): {
   return { toldMs: Number(fields['told'] ?? 0), overMs: Number(fields['over'] ?? 0) };
 }
 
-/** Writes down what was told, or is over. */
-export function noteNotices(
-  tx: Transaction,
-  unready: string | undefined,
-  { ids, what, atMs }: NoticeCommand,
-): WebResponse {
-  if (unready !== undefined) return notReady(unready);
+export interface NoticeCommand {
+  readonly ids: readonly string[];
+  readonly what: 'told' | 'over';
+  readonly atMs: number;
+}
+
+export function noteNotices(tx: Transaction, { ids, what, atMs }: NoticeCommand) {
   if (ids.length > LIMITS.noticesAtOnce || !ids.every((id) => ID.test(id))) {
     return refusal(
       'invalid_request',

@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../lib/json.ts';
-import { EMPTY_PAGE, isAuditPage } from './audit-page.ts';
+import { EMPTY_PAGE } from './audit-page.ts';
 
 test('of what a peer sends only pages are taken for pages', () => {
   assert.ok(isAuditPage(EMPTY_PAGE));

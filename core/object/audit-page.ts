@@ -7,10 +7,10 @@
 import type { AuditTold } from '../contract/audit-command.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Primitives } from '../contract/primitives.ts';
-import { valueOf } from '../crdt/lattice.ts';
+import { field, kind } from '../crdt/kind.ts';
 import type { Record } from '../crdt/record.ts';
+import { count, object, type Shape, string } from '../crdt/shape.ts';
 import { toBase64Url } from '../lib/bytes.ts';
-import type { Json } from '../lib/json.ts';
 
 export type AuditPage = {
   /** Counts from 0. */
@@ -29,6 +29,22 @@ export type AuditPage = {
 
 type Hash = Pick<Primitives, 'sha256'>;
 
+const page = object({
+  page: count,
+  first: count,
+  before: string,
+  end: string,
+  lines: Array.isArray as Shape<unknown[]>,
+});
+
+/** Never deleted, but overwritten. */
+export const AUDIT = kind('audit', {
+  fields: {
+    page: field.last((value): value is AuditPage => page(value) && value.lines.every(string)),
+  },
+  required: ['page'],
+});
+
 export const EMPTY_PAGE: AuditPage = { page: 0, first: 1, before: '', end: '', lines: [] };
 
 /** Under this name stands what clients and recalls brought about on a node: a chain with a ring of its own. */
@@ -46,7 +62,7 @@ export function pageId(node: string, page: number): string {
 }
 
 export function auditPageIn(record: Pick<Record, 'fields'>): AuditPage {
-  return valueOf(record.fields['page']) as unknown as AuditPage;
+  return AUDIT.read(record, 'page');
 }
 
 /** The hash of a line that follows another: of that one's hash, a line break, and its text. */
@@ -67,14 +83,4 @@ export function pageAfter({ page, first, end, lines }: AuditPage): AuditPage {
 export function hasRoom({ lines }: AuditPage, text: string): boolean {
   const taken = lines.reduce((sum, line) => sum + line.length, 0);
   return lines.length === 0 || taken + text.length <= LIMITS.auditPageLength;
-}
-
-/** What a record of a peer must hold, beside its form. */
-export function isAuditPage(value: Json | undefined): boolean {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
-  const { page, first, before, end, lines } = value as { readonly [member: string]: Json };
-  const isCounted = [page, first].every((count) => Number.isSafeInteger(count));
-  const isText = (line: Json): boolean => typeof line === 'string';
-  const isChained = typeof before === 'string' && typeof end === 'string';
-  return isCounted && isChained && Array.isArray(lines) && lines.every(isText);
 }

@@ -3,6 +3,7 @@
 // ready, lines go into a local backlog: after a restore, its peers may hold a later end of its chain.
 // Never here: the page format (audit-page.ts), files and syslog (server/node/audit-log.ts).
 
+import type { Transaction } from '../contract/akamu.ts';
 import type { AuditTold } from '../contract/audit-command.ts';
 import { type AuditChain, describe, type Event, type EventDescription } from '../contract/event.ts';
 import { LIMITS } from '../contract/limits.ts';
@@ -10,7 +11,6 @@ import { sameJson } from '../crdt/canonical.ts';
 import { last } from '../crdt/lattice.ts';
 import { nodeOf } from '../crdt/record.ts';
 import { formatTime } from '../lib/time.ts';
-import type { Transaction } from '../runtime/transaction.ts';
 import {
   type AuditPage,
   auditPageIn,
@@ -33,7 +33,7 @@ export function audit(tx: Transaction, event: Event): void {
   const description = describe(event);
   const { level, target, message, fields, chain } = description;
   const line = auditLine(tx.now.wallMs, description);
-  const backlog = tx.isReady ? undefined : backlogOf(tx, chain);
+  const backlog = tx.unready === undefined ? undefined : backlogOf(tx, chain);
   if (backlog !== undefined && backlog.length < LIMITS.auditBacklogLines) {
     tx.put(BACKLOG, chain, { lines: [...backlog, line] });
   } else appendLines(tx, chain, [line]);

@@ -1,21 +1,12 @@
 // The certificates of an order that is renewed without being asked (RFC 8739, "STAR"): when each begins
 // and ends. Invariant: it follows from the order alone, so that all nodes make the same certificates.
 
+import type { Draft } from '../crdt/record.ts';
 import { graceOf } from '../lib/time.ts';
-import type { Draft } from '../runtime/transaction.ts';
+import type { OrderSpec } from './records.ts';
 import { orderSpec } from './records.ts';
 
-/** What an order says of it, as the client asked for it. */
-export type AutoRenewal = {
-  /** Nothing begins earlier; absent: it begins with the order. */
-  readonly startMs?: number;
-  readonly endMs: number;
-  readonly lifetimeMs: number;
-  /** How much earlier than it would have to each certificate begins. */
-  readonly adjustMs: number;
-  /** Whether the certificate can be had without a signature. */
-  readonly allowsGet?: boolean;
-};
+export type AutoRenewal = NonNullable<OrderSpec['autoRenewal']>;
 
 export interface Term {
   readonly notBeforeMs: number;

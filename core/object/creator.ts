@@ -4,6 +4,7 @@
 // has none.
 // Invariant: a tag only says whom to ask first; two nodes may have the same one.
 
+import type { Transaction } from '../contract/akamu.ts';
 import type { RecordKey } from '../crdt/record.ts';
 
 const TAG = 4;
@@ -19,6 +20,11 @@ export interface Tagged {
 /** The tag of a node. */
 export function tagOf(node: string): string {
   return node.slice(0, TAG).padEnd(TAG, '-');
+}
+
+/** A new ID that names this node as the creator. */
+export function newObjectId(tx: Transaction): string {
+  return (tx.isSingleNode ? '' : tagOf(tx.node.options.node)) + tx.newId();
 }
 
 /** Undefined when a request is about nothing that names its maker. */

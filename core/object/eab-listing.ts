@@ -4,7 +4,7 @@
 // Invariant: a node writes only its own entries, so no concurrent edit can undo a removal.
 
 import { LATTICES, MAX_SET_MEMBERS } from '../crdt/lattice.ts';
-import type { Draft } from '../runtime/transaction.ts';
+import type { Draft } from '../crdt/record.ts';
 
 /** The fingerprint of a key that a node has removed from its file. */
 export const REMOVED = '';

@@ -7,7 +7,7 @@
 import { isRole, type Role } from '../contract/role.ts';
 import type { Timestamp } from '../crdt/hlc.ts';
 import { type Last, last, valueOf } from '../crdt/lattice.ts';
-import type { Draft } from '../runtime/transaction.ts';
+import type { Draft } from '../crdt/record.ts';
 
 const PARTS = ['rank', 'cas'] as const;
 type Part = (typeof PARTS)[number];

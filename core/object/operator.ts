@@ -3,12 +3,33 @@
 // Invariant: reading never changes anything, and no hash of a credential is shown to anybody.
 // Never here: what is done to operators (core/operators).
 
+import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
-import { isTombstone } from '../crdt/schema.ts';
-import type { JsonObject } from '../lib/json.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
+import { field, kind } from '../crdt/kind.ts';
+import type { Draft } from '../crdt/record.ts';
+import { object, text, time } from '../crdt/shape.ts';
+import { hash, membersOf, textIn } from './kinds.ts';
 import { casOf, roleOf } from './operator-rights.ts';
 import { registerMember, storedStatus } from './records.ts';
+
+export const OPERATOR = kind('operator', {
+  fields: {
+    made: field.first(object({ name: text, atMs: time })),
+    credential: field.last(object({ hash })),
+    /** The role, and the CAs that it is limited to: see operator-rights.ts. */
+    role: field.last(text),
+    rank: field.opaque(text),
+    cas: field.opaque(text),
+    status: field.status('active', 'disabled'),
+    /** The hash of a client certificate that is accepted in place of the token. */
+    certificate: field.last(),
+    /** Sessions that began up to this time have ended, Unix ms. */
+    ended: field.max,
+  },
+  isDeletable: true,
+  isUrgent: true,
+  columns: (fields) => ({ name: textIn(membersOf(fields['made'])['name']) }),
+});
 
 /** All that were not deleted, by name. */
 export function operatorsOf(tx: Transaction): readonly Draft[] {
@@ -19,7 +40,9 @@ export function operatorsOf(tx: Transaction): readonly Draft[] {
   const current = tx.records(
     states.flatMap((state) => tx.select(state)).map(({ kind, id }) => ({ kind, id })),
   );
-  const found = current.flatMap((record) => (record && !isTombstone(record) ? [record] : []));
+  const found = current.flatMap((record) =>
+    record && !tx.replica.schema.isTombstone(record) ? [record] : [],
+  );
   return found.sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
 }
 
@@ -38,15 +61,15 @@ export function operatorName(operator: Draft): string {
 }
 
 /** What operators see of each other. */
-export function shownOperator(operator: Draft): JsonObject {
+export function shownOperator(operator: Draft) {
   return {
     id: operator.id,
     name: operatorName(operator),
-    role: roleOf(operator) ?? 'unknown',
+    role: roleOf(operator) ?? ('unknown' as const),
     cas: casOf(operator) ?? null,
     status: storedStatus(operator, 'status'),
-    createdMs: registerMember(operator, 'made', 'atMs') ?? null,
-    createdBy: registerMember(operator, 'made', 'by') ?? null,
+    createdMs: OPERATOR.read(operator, 'made')?.atMs ?? null,
+    createdBy: textIn(registerMember(operator, 'made', 'by')) ?? null,
     hasCertificate: typeof registerMember(operator, 'certificate', 'hash') === 'string',
   };
 }

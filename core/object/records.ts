@@ -3,81 +3,24 @@
 // on the clock (expired) or on other records (ready) is computed at every read.
 // Invariant: reading never changes anything.
 
-import { type Identifier, identifierKey } from '../contract/identifier.ts';
-import type { CertificateTerms } from '../contract/issuance.ts';
+import type { Transaction } from '../contract/akamu.ts';
+import { identifierKey } from '../contract/identifier.ts';
 import { LIMITS } from '../contract/limits.ts';
-import type { Jwk, Primitives } from '../contract/primitives.ts';
+import type { Primitives } from '../contract/primitives.ts';
 import { CHALLENGE_TYPES, type ChallengeType, type OfferedType } from '../contract/validation.ts';
-import { valueOf } from '../crdt/lattice.ts';
-import type { RecordKey } from '../crdt/record.ts';
+import type { Value } from '../crdt/kind.ts';
+import type { Draft, RecordKey } from '../crdt/record.ts';
 import { toBase64Url } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
-import type { AutoRenewal } from './auto-renewal.ts';
+import { ACCOUNT, AUTHORIZATION, CERTIFICATE, membersOf, ORDER } from './kinds.ts';
 
-export interface AccountKey {
-  readonly jwk: Jwk;
-  readonly thumbprint: string;
-  readonly spkiHash: string;
-}
+export type AccountKey = Value<typeof ACCOUNT, 'key'>;
+export type OrderSpec = Value<typeof ORDER, 'made'>;
+export type AuthorizationSpec = Value<typeof AUTHORIZATION, 'made'>;
+export type CertificateSpec = Value<typeof CERTIFICATE, 'made'>;
 
-export interface OrderSpec {
-  readonly account: string;
-  readonly identifiers: readonly Identifier[];
-  readonly notBeforeMs?: number;
-  readonly notAfterMs?: number;
-  readonly authorizations: readonly string[];
-  readonly createdMs: number;
-  readonly expiresMs: number;
-  /** Who issues; with a profile for people to read, and `caOf` knows it. */
-  readonly ca: string;
-  /** The profile that was chosen, and what it said at that moment. */
-  readonly profile?: string;
-  readonly terms?: CertificateTerms;
-  /** It is renewed without being asked: then `issuer` is the id of the CA. */
-  readonly autoRenewal?: AutoRenewal;
-  readonly issuer?: string;
-  /** The order that this one renews a certificate of; no client sees it. */
-  readonly renewalOf?: string;
-  /** Who ordered, where that is counted: see WebRequest. */
-  readonly client?: string;
-  /** The certificate it replaces (RFC 9773 §5): as the client named it, and its serial number. */
-  readonly replaces?: string;
-  readonly replaced?: string;
-}
-
-export interface AuthorizationSpec {
-  readonly account: string;
-  /** Without the `*.` of a wildcard. */
-  readonly identifier: Identifier;
-  readonly wildcard: boolean;
-  /** It is good for all names below, too (RFC 9444). */
-  readonly subdomains?: true;
-  /** It was asked for by itself and not by an order, from this address. */
-  readonly alone?: { readonly client?: string };
-  readonly createdMs: number;
-  readonly expiresMs: number;
-  /** One token for all challenges of the authorization. */
-  readonly token: string;
-  /** For email-reply-00: what only who reads the mail knows. See core/acme/mail-reply.ts. */
-  readonly mailSecret?: string;
-  readonly challenges: readonly OfferedType[];
-}
-
-export interface CertificateSpec {
-  readonly ca: string;
-  readonly order: string;
-  /** The order that is renewed without being asked, of which it is. */
-  readonly renewalOf?: string;
-  readonly account: string;
-  readonly profile?: string;
-  readonly identifiers: readonly Identifier[];
-  readonly notBeforeMs: number;
-  readonly notAfterMs: number;
-  readonly spkiHash: string;
-  /** DER in padded base64. */
-  readonly der: string;
-}
+/** Takes the place of an account in the server's own certificates. No account has this ID. */
+export const SERVER = 'server';
 
 /** What it takes to find out a status: a transaction, or records that were read from a database. */
 export interface Look extends Pick<Transaction, 'get' | 'need'> {
@@ -97,11 +40,11 @@ export type AuthorizationStatus =
 export type ChallengeStatus = 'pending' | 'processing' | 'valid' | 'invalid';
 
 export function accountKey(account: Draft): AccountKey {
-  return valueOf(account.fields['key']) as unknown as AccountKey;
+  return ACCOUNT.read(account, 'key');
 }
 
 export function orderSpec(order: Draft): OrderSpec {
-  return valueOf(order.fields['made']) as unknown as OrderSpec;
+  return ORDER.read(order, 'made');
 }
 
 /** Id of the CA that issues for an order. */
@@ -110,11 +53,11 @@ export function caOf({ ca, issuer, terms }: Pick<OrderSpec, 'ca' | 'issuer' | 't
 }
 
 export function authorizationSpec(authorization: Draft): AuthorizationSpec {
-  return valueOf(authorization.fields['made']) as unknown as AuthorizationSpec;
+  return AUTHORIZATION.read(authorization, 'made');
 }
 
 export function certificateSpec(certificate: Draft): CertificateSpec {
-  return valueOf(certificate.fields['made']) as unknown as CertificateSpec;
+  return CERTIFICATE.read(certificate, 'made')!;
 }
 
 /**
@@ -134,9 +77,7 @@ export function storedStatus(record: Draft, field: string): string {
 
 /** A member of the object inside a register, when the register is there. */
 export function registerMember(record: Draft, field: string, member: string): Json | undefined {
-  const value = valueOf(record.fields[field]);
-  const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
-  return isObject ? (value as { readonly [name: string]: Json })[member] : undefined;
+  return membersOf(record.fields[field])[member];
 }
 
 /** RFC 8555 §7.1.6: a pending or valid authorization expires. */

@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { first } from '../crdt/lattice.ts';
-import type { Draft } from '../runtime/transaction.ts';
+import type { Draft } from '../crdt/record.ts';
 import { Client, path } from '../testing/client.ts';
 import { accepted } from '../testing/expect.ts';
 import { Rig } from '../testing/rig.ts';

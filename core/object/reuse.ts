@@ -5,8 +5,8 @@
 // authorization, even after the wall clock has gone back.
 // Never here: deciding whether an authorization is still good.
 
+import type { Draft } from '../crdt/record.ts';
 import { BloomFilter } from '../lib/bloom-filter.ts';
-import type { Draft } from '../runtime/transaction.ts';
 import { authorizationEndMs, authorizationSpec, authorizationStatus, nameKey } from './records.ts';
 
 interface IndexEntry {

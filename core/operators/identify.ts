@@ -3,13 +3,13 @@
 // Invariant: a disabled or deleted operator is nobody, from the moment this node has heard of it;
 // every refusal is the same, so that nobody learns which operators there are.
 
-import type { WebResponse } from '../contract/effect.ts';
+import type { Transaction } from '../contract/akamu.ts';
 import type { OperatorCommand, OperatorProof } from '../contract/operator-command.ts';
+import type { Draft } from '../crdt/record.ts';
 import { hashOf, operatorName, operatorsOf } from '../object/operator.ts';
 import { casOf, roleOf } from '../object/operator-rights.ts';
 import { storedStatus } from '../object/records.ts';
 import { done, refusal } from '../runtime/result.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
 
 /** Characters of a credential's hash by which a session knows with which token it began. */
 export const MARK_LENGTH = 16;
@@ -28,7 +28,7 @@ const UNKNOWN_ROLE = refusal(
 export function identify(
   tx: Transaction,
   { proof, isHereOnly }: Extract<OperatorCommand, { kind: 'identify' }>,
-): WebResponse {
+) {
   const operator = operatorOf(tx, proof);
   const hash = operator === undefined ? '' : hashOf(operator, 'credential');
   if (operator === undefined || !isProven(tx, operator, hash, proof)) {

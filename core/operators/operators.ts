@@ -3,20 +3,18 @@
 // Invariant: of a token only its hash is here; who was disabled stays so for good, on every node that
 // has heard of it. Never here: what a token looks like, sessions of browsers (server/admin).
 
-import type { WebResponse } from '../contract/effect.ts';
+import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { OperatorCommand } from '../contract/operator-command.ts';
 import { mayAct, type Role } from '../contract/role.ts';
 import { first, last } from '../crdt/lattice.ts';
+import type { Draft } from '../crdt/record.ts';
 import { deletion } from '../crdt/replica.ts';
-import { unreachable } from '../lib/assert.ts';
 import { audit } from '../object/audit-trail.ts';
 import { hashOf, operatorName, operatorsOf, shownOperator } from '../object/operator.ts';
 import { casOf, rightsFields, roleOf } from '../object/operator-rights.ts';
 import { storedStatus } from '../object/records.ts';
-import { done, notReady, peersUnreachable, refusal } from '../runtime/result.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
-import { identify } from './identify.ts';
+import { done, peersUnreachable, refusal } from '../runtime/result.ts';
 import { hadOperator } from './tokenless.ts';
 
 /** What people can read and type; nothing invisible, and no space at either end. */
@@ -46,35 +44,25 @@ type Change = Exclude<
   { readonly kind: 'identify' | 'operators' | 'create-operator' }
 >;
 
-/** Carries out a command. `unready`: why this node does not serve; `by`: who wants it, for the log. */
-export function administerOperators(
-  tx: Transaction,
-  unready: string | undefined,
-  command: OperatorCommand,
-  by: string = LOCAL,
-): WebResponse {
-  // Who it is has to be known also where it is asked why a node does not serve.
-  if (command.kind === 'identify') return identify(tx, command);
-  if (command.kind === 'operators') return done({ operators: operatorsOf(tx).map(shownOperator) });
-  if (unready !== undefined) return notReady(unready);
-  switch (command.kind) {
-    case 'create-operator':
-      return create(tx, command, by);
-    case 'change-operator':
-    case 'disable-operator':
-    case 'delete-operator':
-    case 'end-sessions':
-      return withOperator(tx, command.operator, (operator) => change(tx, operator, command, by));
-    default:
-      return unreachable(command);
+export function changeOperator(tx: Transaction, command: Change, by: string = LOCAL) {
+  const found = operatorsOf(tx).filter(
+    (each) => command.operator === each.id || command.operator === operatorName(each),
+  );
+  if (found.length === 1) return change(tx, found[0]!, command, by);
+  if (found.length === 0) {
+    return tx.syncBarrier('a refusal')
+      ? NOT_FOUND
+      : peersUnreachable('operator not found on this node');
   }
+  const fix = `use one of their IDs instead: ${found.map(({ id }) => id).join(', ')}`;
+  return refusal('conflict', 'several operators have this name', fix);
 }
 
-function create(
+export function createOperator(
   tx: Transaction,
   command: Extract<OperatorCommand, { kind: 'create-operator' }>,
-  by: string,
-): WebResponse {
+  by: string = LOCAL,
+) {
   const { operator: id, name, role, credential, certificate, isFirst } = command;
   const cas = limitOf(command.cas);
   if (!isLimitable(role, cas)) return UNLIMITED;
@@ -118,25 +106,6 @@ function create(
   return done(shownOperator(tx.get('operator', id)!));
 }
 
-/** Finds an operator by id or name among those that were not deleted. */
-function withOperator(
-  tx: Transaction,
-  text: string,
-  act: (operator: Draft) => WebResponse,
-): WebResponse {
-  const find = (): readonly Draft[] => {
-    return operatorsOf(tx).filter((each) => each.id === text || operatorName(each) === text);
-  };
-  const found = find();
-  if (found.length === 0) {
-    if (tx.syncBarrier('a refusal')) return NOT_FOUND;
-    return peersUnreachable('operator not found on this node');
-  }
-  if (found.length === 1) return act(found[0]!);
-  const fix = `use one of their IDs instead: ${found.map(({ id }) => id).join(', ')}`;
-  return refusal('conflict', 'several operators have this name', fix);
-}
-
 /**
  * Whether this would leave no administrator, or no operator at all. Two sides of a partition can
  * still bring that about together.
@@ -158,7 +127,7 @@ function isAdministrator(operator: Draft): boolean {
   return isUnlimited && storedStatus(operator, 'status') === 'active';
 }
 
-function change(tx: Transaction, operator: Draft, command: Change, by: string): WebResponse {
+function change(tx: Transaction, operator: Draft, command: Change, by: string) {
   const { id } = operator;
   const about = { operator: operatorName(operator), id, by };
   if (leavesNobody(tx, operator, command)) {
@@ -200,7 +169,7 @@ function edit(
   operator: Draft,
   command: Extract<Change, { kind: 'change-operator' }>,
   by: string,
-): WebResponse {
+) {
   const { id, fields } = operator;
   const about = { operator: operatorName(operator), id, by };
   const at = tx.timestamp();

@@ -3,27 +3,25 @@
 // Invariant: a node that has ever held an operator never allows that again, even if every operator
 // is deleted or lost. Never here: which routes always need credentials (server/admin/route.ts).
 
-import type { WebResponse } from '../contract/effect.ts';
-import { NO_EVENT, type Record } from '../crdt/record.ts';
+import type { Transaction } from '../contract/akamu.ts';
+import type { Draft } from '../crdt/record.ts';
 import { operatorsOf } from '../object/operator.ts';
 import { done } from '../runtime/result.ts';
-import type { Transaction } from '../runtime/transaction.ts';
 
 /** `unknown`: this node has no operator, but has not caught up with its peers either. */
 export type Tokenless = 'allowed' | 'denied' | 'unknown';
 
 /** A local record that is stored along with every operator record, and is never removed. */
-export const HAD_OPERATOR: Record = {
+export const HAD_OPERATOR: Draft = {
   kind: 'operator.seen',
   id: 'ever',
   fields: {},
-  dot: NO_EVENT,
 };
 
-export function tokenlessAccess(tx: Transaction): WebResponse {
+export function tokenlessAccess(tx: Transaction) {
   const isDenied = hadOperator(tx) || operatorsOf(tx).length > 0;
-  const access: Tokenless = isDenied ? 'denied' : tx.isReady ? 'allowed' : 'unknown';
-  return done({ access });
+  const access: Tokenless = isDenied ? 'denied' : tx.unready === undefined ? 'allowed' : 'unknown';
+  return done<{ access: Tokenless }>({ access });
 }
 
 /** Adds the marker to a database whose operators were stored by an earlier release. */

@@ -1,6 +1,5 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { RecallCommand } from '../contract/input.ts';
 import { LIMITS } from '../contract/limits.ts';
 import { valueOf } from '../crdt/lattice.ts';
 import { fromHex, toBase64Url } from '../lib/bytes.ts';
@@ -9,6 +8,7 @@ import { Client, serialIn } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { accepted } from '../testing/expect.ts';
 import { POLICY, Rig } from '../testing/rig.ts';
+import type { RecallCommand } from './recall.ts';
 
 const URL = 'https://intranet.example.com/incident';
 const recall = (serials: readonly string[], changes: object = {}): RecallCommand => {

@@ -5,77 +5,44 @@
 // of it is revoked any more while many certificates are yet to be written.
 // Invariant: nothing is revoked here.
 
-import type { WebResponse } from '../contract/effect.ts';
-import type { RecallCommand } from '../contract/input.ts';
+import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
 import { sameJson } from '../crdt/canonical.ts';
 import { timestampMs } from '../crdt/hlc.ts';
-import { last, valueOf } from '../crdt/lattice.ts';
-import type { Record, RecordKey } from '../crdt/record.ts';
-import type { Json } from '../lib/json.ts';
+import { last } from '../crdt/lattice.ts';
+import type { Draft } from '../crdt/record.ts';
 import { audit } from '../object/audit-trail.ts';
+import { endKey, findEnd, isEnded, recallOf } from '../object/recall.ts';
 import { certificateSpec, issuedCertificate, storedStatus } from '../object/records.ts';
 import { isRevocationReason } from '../object/revocation-reason.ts';
-import { done, notReady, refusal } from '../runtime/result.ts';
-import type { Draft, Transaction } from '../runtime/transaction.ts';
+import type { Refusal } from '../runtime/result.ts';
+import { done, refusal } from '../runtime/result.ts';
 
-/** What the field `recall` of a certificate holds. */
-export interface Recall {
-  readonly id: string;
-  readonly atMs: number;
-  /** With which it is to be revoked. */
-  readonly reason: number;
-  /** For people: clients show it (RFC 9773 §4.2). */
-  readonly explanationUrl?: string;
-  /** When it is revoked, replaced or not. */
-  readonly revokeMs?: number;
-  /** Whether it is revoked once it was replaced. */
-  readonly revokesReplaced?: boolean;
-  /** The operator has thought better of it. */
-  readonly isOver?: boolean;
-}
+export type RecallCommand =
+  | {
+      readonly kind: 'recall';
+      /** Its name. */
+      readonly recall: string;
+      readonly serials: readonly string[];
+      readonly reason: number;
+      readonly explanationUrl?: string;
+      readonly revokeMs?: number;
+      readonly revokesReplaced?: boolean;
+    }
+  | {
+      readonly kind: 'end-recall';
+      readonly recall: string;
+      readonly serials: readonly string[];
+      /** From now on nothing of it is revoked, also of what is written only later. */
+      readonly isWhole?: true;
+    }
+  /** Others have taken the place of these. */
+  | { readonly kind: 'note-replaced'; readonly serials: readonly string[] };
 
 const ID = /^[A-Za-z0-9_-]{1,64}$/;
 const MAX_URL = 1_000;
 
-/** The recall that a certificate is under. */
-export function recallOf({ fields }: Pick<Record, 'fields'>): Recall | undefined {
-  const recall = valueOf(fields['recall']) as unknown as Recall | undefined;
-  return recall === undefined || recall.isOver === true ? undefined : recall;
-}
-
-/**
- * Where it stands when a recall of this name was begun for the last certificates, and when it was ended as a
- * whole: among notices, which all nodes know.
- */
-export function endKey(recall: string): RecordKey & { readonly kind: 'notice' } {
-  return { kind: 'notice', id: `recall/${recall}` };
-}
-
-/** Whether a recall had begun when one of its name was ended, by the record at `endKey`. */
-export function isEnded({ atMs }: Recall, end: Pick<Record, 'fields'> | undefined): boolean {
-  return atMs <= Number(end?.fields['over'] ?? -1);
-}
-
-/** When it was found that a certificate under recall had been replaced, Unix ms. */
-export function replacedMsOf({ fields }: Pick<Record, 'fields'>): number | undefined {
-  return fields['renewed'] as number | undefined;
-}
-
-/** The recall that a certificate is under, unless it was ended since, as a whole. */
-export function standingRecall(tx: Transaction, certificate: Draft): Recall | undefined {
-  const recall = recallOf(certificate);
-  return recall && !isEnded(recall, findEnd(tx, recall.id)) ? recall : undefined;
-}
-
-/** Carries out a command. `unready`: why this node does not serve, if it does not. */
-export function administerRecalls(
-  tx: Transaction,
-  unready: string | undefined,
-  command: RecallCommand,
-  by: string = 'local operator',
-): WebResponse {
-  if (unready !== undefined) return notReady(unready);
+export function changeRecall(tx: Transaction, command: RecallCommand, by = 'local operator') {
   const fault = faultOf(command);
   if (fault !== undefined) return fault;
   const { serials } = command;
@@ -92,7 +59,7 @@ export function administerRecalls(
   return done({ changed: changed.length, current: current.length });
 }
 
-function faultOf(command: RecallCommand): WebResponse | undefined {
+function faultOf(command: RecallCommand): Refusal | undefined {
   if (command.serials.length > LIMITS.recalledAtOnce) {
     const fix = `send at most ${LIMITS.recalledAtOnce} at a time`;
     return refusal('too_large', 'too many certificates in one request', fix);
@@ -165,14 +132,9 @@ function write(tx: Transaction, certificate: Draft, command: RecallCommand): boo
   const isMore = before?.id === recall && !isEnded(before, end);
   const atMs = isMore ? before.atMs : Math.max(tx.now.wallMs, Number(end?.fields['over'] ?? 0) + 1);
   const next = { id: recall, atMs, ...terms };
-  if (before !== undefined && sameJson(before as unknown as Json, next)) return false;
+  if (before !== undefined && sameJson(before, next)) return false;
   tx.put('certificate', id, { recall: last(fields['recall'], tx.timestamp(), next) });
   const { kind: notice, id: key } = endKey(recall);
   tx.put(notice, key, { told: Math.max(atMs, begunMs(end)) });
   return true;
-}
-
-function findEnd(tx: Transaction, recall: string): Draft | undefined {
-  const { kind, id } = endKey(recall);
-  return tx.get(kind, id);
 }

@@ -6,7 +6,6 @@
 // nothing: what one load brought can be read as a whole, however small the cache is.
 
 import { keyText, type Record, type RecordKey } from '../crdt/record.ts';
-import { KINDS } from '../crdt/schema.ts';
 import { assert } from '../lib/assert.ts';
 import { BloomFilter } from '../lib/bloom-filter.ts';
 
@@ -38,7 +37,7 @@ export class Cache {
     limit: number,
     filterBits?: number,
     isEmpty: boolean = true,
-    kinds: readonly string[] = KINDS,
+    kinds: readonly string[] = [],
   ) {
     assert(limit >= 2, 'the cache needs room');
     this.#limit = limit;

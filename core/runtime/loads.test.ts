@@ -1,14 +1,15 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LIMITS } from '../lib/limits.ts';
 import type { Record, RecordKey } from '../crdt/record.ts';
 import { emptyReplica } from '../crdt/replica.ts';
+import { LIMITS } from '../lib/limits.ts';
+import { SCHEMA } from '../modules.ts';
 import { Cache } from './cache.ts';
 import { Loads } from './loads.ts';
 import { freshMemory, Miss } from './transaction.ts';
 import type { Task } from './waiting-room.ts';
 
-const REPLICA = emptyReplica('a.1', 'boot');
+const REPLICA = emptyReplica(SCHEMA, 'a.1', 'boot');
 const ROOM = 8;
 
 const keys = (label: string): RecordKey[] => {

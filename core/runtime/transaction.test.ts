@@ -3,11 +3,12 @@ import * as assert from 'uvu/assert';
 import { Recent } from '../crdt/recent.ts';
 import type { Record } from '../crdt/record.ts';
 import { emptyReplica } from '../crdt/replica.ts';
+import { SCHEMA } from '../modules.ts';
 import { PRIMITIVES } from '../testing/rig.ts';
 import { Cache } from './cache.ts';
 import { freshMemory, type Memory, Miss, remember, Transaction } from './transaction.ts';
 
-const REPLICA = emptyReplica('a.1', 'boot');
+const REPLICA = emptyReplica(SCHEMA, 'a.1', 'boot');
 const SELECTION = { kind: 'order', owner: 'me', limit: 2 };
 
 function memory(entropy: Uint8Array = new Uint8Array(32)): Memory {

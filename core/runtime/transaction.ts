@@ -1,51 +1,38 @@
-// What a handler sees while it runs: a consistent view of records (get, put, select), the clocks,
-// a source of ids, and a place for effects. Nothing it does counts until the node commits it; when
-// it needs a record that is not warm it is stopped by a Miss and run again from the start.
-// Invariant: a handler that does not finish leaves no trace. Never here: domain knowledge.
+// What a handler works with: a consistent view of the records, the clocks, and a place for effects.
+// Nothing counts until the node commits it. A read that is not cached throws a Miss, and the handler
+// runs again from the start once the record is loaded.
+// Invariant: a handler that does not finish leaves no trace.
 
-import type { Effect, RangeQuery } from '../contract/effect.ts';
-import type { LogLevel } from '../contract/event.ts';
-import type { Input, Loaded, News } from '../contract/input.ts';
-import { LIMITS } from '../lib/limits.ts';
-import type { Primitives } from '../contract/primitives.ts';
-import type { Selection } from '../crdt/columns.ts';
+import type { RangeQuery, Selection } from '../crdt/columns.ts';
 import type { Timestamp } from '../crdt/hlc.ts';
 import type { Recent } from '../crdt/recent.ts';
-import { type Dot, keyText, type Record, type RecordKey } from '../crdt/record.ts';
+import { type Draft, type Fields, keyText, type Record, type RecordKey } from '../crdt/record.ts';
 import type { ReplicaState, ReplicaUpdate } from '../crdt/replica.ts';
+import {
+  COVERAGES,
+  type Coverage,
+  type GossipEffect,
+  type MembershipEvent,
+  type MemoryInput,
+  type Store,
+  type StoreInput,
+} from '../gossip/contract.ts';
 import { assert } from '../lib/assert.ts';
 import { toBase64Url } from '../lib/bytes.ts';
-import type { Json } from '../lib/json.ts';
+import type { Json, JsonObject } from '../lib/json.ts';
+import { LIMITS } from '../lib/limits.ts';
+import type { LogLevel } from '../lib/log.ts';
 import type { Now } from '../lib/time.ts';
 import type { Cache } from './cache.ts';
+import type { Context } from './context.ts';
+import type { App, Loaded, RuntimeEffect } from './contract.ts';
 
-/** Where a request is answered: by another node, or here; `isInstead`: in the place of one. */
-export type Forwarding =
-  | { readonly to: string; readonly isSpent: boolean }
-  | { readonly to?: undefined; readonly isInstead: boolean };
-
-/** What has become of a nonce that its issuer was asked about. */
-export type Redemption =
-  | 'asked'
-  /** The request runs once this node has seen `upTo`, or when patience ends. */
-  | { readonly issuer: string; readonly upTo: Dot | null; readonly untilMonoMs: number }
-  | 'done';
-
-/** Members, each circle with those before it. */
-const COVERAGES = ['reachable', 'just gone', 'all'] as const;
-export type Coverage = (typeof COVERAGES)[number];
-
-/** Whether the members were asked for what may be lacking here: who has answered, or `in part`. */
-export type Asked = 'no' | 'in part' | Coverage;
-
-/** What a handler is about to do because of what is not here. */
-export type Resort = 'a refusal' | 'a key is bound';
-
-/** Thrown through a handler that has to wait until the members were asked. Only the node catches it. */
+/** Thrown through a handler that must wait for a sync barrier. Only the node catches it. */
 export class NeedsBarrier {
-  readonly before: Resort;
+  /** What the handler is about to do, for the coverage mark. */
+  readonly before: string;
 
-  constructor(before: Resort) {
+  constructor(before: string) {
     this.before = before;
   }
 }
@@ -67,128 +54,104 @@ export class Miss {
   }
 }
 
-/** What survives from one run of an input to the next. */
+/** What survives from one attempt of a task to the next. */
 export interface Memory {
-  /** Answers to selections and ranges, by their text. */
+  /** The rows of selections and ranges, by the text of the query. */
   selections: Map<string, readonly Record[]>;
-  /** The replica at the moment rows were first asked for; undefined while none were. */
-  instant: ReplicaState | undefined;
-  /** 32 bytes from the door; undefined for inputs that make no ids. */
-  readonly entropy: Uint8Array | undefined;
-  /** What a handler wants to keep, such as an authenticated request. */
-  note: unknown;
-  /** The number of the revocation list that it waits for. */
-  awaitedList: number | undefined;
-  /** The number of the request, if it is one, and when it has to be answered at the latest. */
-  readonly request: number | undefined;
-  readonly untilMonoMs: number;
-  journey: Forwarding | undefined;
-  /** What it has heard of the node that it went to, or that was asked about its nonce. */
-  news: News | undefined;
-  /** Its nonce is spent, by another node or before it was handed on. */
-  isNonceSpent: boolean;
-  redemption: Redemption | undefined;
-  asked: Asked;
-  /** How often rows had to be read anew because the replica had moved on. */
+  /** The replica state when rows were first requested. */
+  snapshot: ReplicaState | undefined;
+  /** How often rows were discarded because the replica had changed. */
   rereads: number;
-  /** Whether this input has waited its time already. */
+  /** Random bytes from the host, for inputs that create IDs. */
+  readonly entropy: Uint8Array | undefined;
+  /** The wall clock at the first attempt, Unix ms. Selections use it so that they do not change. */
+  readonly startedMs: number;
+  isFirstAttempt: boolean;
+  /** Whether a wait has timed out. */
   waited: boolean;
-  /**
-   * Wall clock when this input first ran, Unix ms. Selections by time name it: the clock of the
-   * moment would make them new ones in every run, and the input would never have what it needs.
-   */
-  readonly firstRunMs: number;
+  /** No wait lasts beyond this. */
+  deadlineMonoMs: number;
+  /** Who answered the last sync barrier; undefined before the first. */
+  barrier: Coverage | 'partial' | undefined;
+  /** What modules keep: see `slot`. */
+  readonly slots: Map<object, unknown>;
 }
 
 const NO_ROWS: Map<string, readonly Record[]> = new Map();
 const NO_DRAFTS: ReadonlyMap<string, Draft> = new Map();
 
-/** The memory of an input that has not run yet. */
-export function freshMemory(input: Input, { wallMs, monoMs }: Now): Memory {
-  const request = input.kind === 'request' ? input : undefined;
-  const { via } = request ?? {};
-  const patienceMs = via?.isSpent ? LIMITS.relayedSpentMs : LIMITS.relayedMs;
+export function freshMemory({ wallMs }: Now, entropy?: Uint8Array): Memory {
   return {
     selections: NO_ROWS,
-    instant: undefined,
-    entropy: request?.entropy,
-    request: request?.request,
-    untilMonoMs: via === undefined ? Number.POSITIVE_INFINITY : monoMs + patienceMs,
-    journey: undefined,
-    news: undefined,
-    isNonceSpent: false,
-    note: undefined,
-    awaitedList: undefined,
-    redemption: undefined,
-    asked: 'no',
+    snapshot: undefined,
     rereads: 0,
+    entropy,
+    startedMs: wallMs,
+    isFirstAttempt: true,
     waited: false,
-    firstRunMs: wallMs,
+    deadlineMonoMs: Number.POSITIVE_INFINITY,
+    barrier: undefined,
+    slots: new Map(),
   };
 }
 
 /** Rows that were read are read anew in the next run. */
 export function forgetRows(memory: Memory): void {
   memory.selections.clear();
-  memory.instant = undefined;
+  memory.snapshot = undefined;
 }
 
-/** A record to be: fields given replace the old ones of the same name. */
-export interface Draft extends RecordKey {
-  readonly fields: Record['fields'];
-}
-
-/** What the node lends to a transaction. */
-export interface Setting {
-  readonly now: Now;
-  readonly primitives: Primitives;
+/** What the node lends to its transactions. */
+export interface Backing<A extends App> {
+  readonly node: Context<A>;
   readonly cache: Cache;
-  /** Absent in a node that works alone: nobody asks it. */
+  /** Absent in single-node mode. */
   readonly recent: Recent | undefined;
-  readonly replica: ReplicaState;
-  /** This node gossips with nobody: what it has not written does not exist. */
-  readonly isSingleNode: boolean;
-  /** This node serves: it has started, and has caught up with its peers. */
-  readonly isReady: boolean;
-  /** Of this node, for what it makes; empty when it works alone. See object/maker.ts. */
-  readonly tag: string;
-  readonly nextStamp: () => Timestamp;
+  nextTimestamp(): Timestamp;
+  membershipChanged(tx: Transaction<A>, event: MembershipEvent): void;
 }
 
-export class Transaction {
+export class Transaction<A extends App = App> implements Store {
+  readonly node: Context<A>;
   readonly now: Now;
-  readonly primitives: Primitives;
-  readonly memory: Memory;
-  /** What the node knows beside its records, before this input. */
+  readonly policy: A['options']['policy'];
+  readonly primitives: A['options']['primitives'];
   readonly replica: ReplicaState;
   readonly isSingleNode: boolean;
-  readonly isReady: boolean;
-  /** What a page of a peer came to, once a handler has said so. */
-  outcome: ReplicaUpdate | undefined;
-  /** Made by the first write: most inputs only read. */
-  #drafts: Map<string, Draft> | undefined;
+  /** Why the node is not serving; undefined if it is. */
+  readonly unready: string | undefined;
+  readonly memory: Memory;
+  /** A new replica state with its records, which takes the place of local writes. */
+  update: ReplicaUpdate | undefined;
   readonly forgotten: RecordKey[] = [];
   readonly notified: RecordKey[] = [];
-  readonly effects: Effect[] = [];
-  /** See the effect `persist`. */
+  readonly effects: RuntimeEffect<A>[] = [];
+  /** Gossip effects that the node carries out after the commit. */
+  readonly deferred: GossipEffect[] = [];
+  /** See Persist. */
   sidecar: string | undefined;
+  readonly #backing: Backing<A>;
   readonly #cache: Cache;
-  readonly #recent: Recent | undefined;
-  readonly #tag: string;
-  readonly #nextStamp: () => Timestamp;
+  /** Created by the first write, because most handlers only read. */
+  #drafts: Map<string, Draft> | undefined;
   #drawn = 0;
 
-  constructor(setting: Setting, memory: Memory) {
-    this.now = setting.now;
-    this.primitives = setting.primitives;
-    this.replica = setting.replica;
-    this.isSingleNode = setting.isSingleNode;
-    this.isReady = setting.isReady;
+  constructor(backing: Backing<A>, memory: Memory) {
+    const { node } = backing;
+    this.node = node;
+    this.now = node.now;
+    this.policy = node.policy;
+    this.primitives = node.options.primitives;
+    this.replica = node.replica;
+    this.isSingleNode = node.gossip === undefined;
+    this.unready = node.unready;
     this.memory = memory;
-    this.#cache = setting.cache;
-    this.#recent = setting.recent;
-    this.#tag = setting.tag;
-    this.#nextStamp = setting.nextStamp;
+    this.#backing = backing;
+    this.#cache = backing.cache;
+  }
+
+  get startedMs(): number {
+    return this.memory.startedMs;
   }
 
   get drafts(): ReadonlyMap<string, Draft> {
@@ -231,23 +194,24 @@ export class Transaction {
   }
 
   /** The replica that belongs to the rows `select` and `ranges` gave. */
-  get instant(): ReplicaState {
-    return this.memory.instant ?? this.replica;
+  get snapshot(): ReplicaState {
+    return this.memory.snapshot ?? this.replica;
   }
 
-  /** Rows of origins, all of the same instant: `instant`. */
+  /** Rows of origins, all of the same instant: `snapshot`. */
   ranges(ranges: readonly RangeQuery[]): readonly (readonly Record[])[] {
     const { memory } = this;
     const found: (readonly Record[])[] = [];
     for (const range of ranges) {
       const { origin, afterSeq, limit } = range;
       const rows =
-        memory.selections.get(rangeText(range)) ?? this.#recent?.rows(origin, afterSeq, limit);
+        memory.selections.get(rangeText(range)) ??
+        this.#backing.recent?.rows(origin, afterSeq, limit);
       if (rows === undefined) throw new Miss([], [], ranges);
       found.push(rows);
     }
     // Rows from memory are of this instant, and stay so if the input is run again.
-    memory.instant ??= this.replica;
+    memory.snapshot ??= this.replica;
     remember(memory, new Miss([], [], ranges), { records: [], selections: [], ranges: found });
     return found;
   }
@@ -259,19 +223,30 @@ export class Transaction {
   }
 
   /**
-   * What is not here may be on another node: returns once the reachable members were asked for what
-   * this one lacks, and says whether all of `circle` have answered. The first time it throws Unasked.
+   * Makes sure that this node has what the reachable members have, before it acts on the absence of
+   * a record. Returns whether all of `coverage` answered. The first call throws NeedsBarrier.
    */
-  syncBarrier(before: Resort, circle: Coverage = 'reachable'): boolean {
+  syncBarrier(before: string, coverage: Coverage = 'reachable'): boolean {
     if (this.isSingleNode) return true;
-    const { asked } = this.memory;
-    if (asked === 'no') throw new NeedsBarrier(before);
-    return asked !== 'in part' && COVERAGES.indexOf(asked) >= COVERAGES.indexOf(circle);
+    const { barrier } = this.memory;
+    if (barrier === undefined) throw new NeedsBarrier(before);
+    return barrier !== 'partial' && COVERAGES.indexOf(barrier) >= COVERAGES.indexOf(coverage);
   }
 
-  /** Has the node take over a replica state with its records, instead of local writes. */
-  advance(outcome: ReplicaUpdate): void {
-    this.outcome = outcome;
+  /** Steps the gossip state machine within this transaction. Returns its `piggyback` body, if any. */
+  gossip(input: MemoryInput | StoreInput): Json | undefined {
+    let body: Json | undefined;
+    for (const effect of this.node.gossip?.step(this, input) ?? []) {
+      if (effect.kind === 'commit') this.update = effect.update;
+      else if (effect.kind === 'write')
+        this.put(effect.record.kind, effect.record.id, effect.record.fields);
+      else if (effect.kind === 'event') this.#backing.membershipChanged(this, effect.event);
+      else if (effect.kind === 'scrubbed') this.know(effect.keys, effect.isLast);
+      else if (effect.kind === 'piggyback') body = effect.body;
+      else if (isDeferred(effect)) this.deferred.push(effect);
+      else this.emit(effect);
+    }
+    return body;
   }
 
   mark(name: string): void {
@@ -290,13 +265,13 @@ export class Transaction {
   }
 
   /** Writes fields; the others keep their value. */
-  put(kind: string, id: string, fields: Record['fields']): void {
+  put(kind: string, id: string, fields: Fields): void {
     const before = this.get(kind, id);
     this.create(kind, id, { ...before?.fields, ...fields });
   }
 
   /** Writes a record whose id was drawn here and now, so that nothing needs to be looked up. */
-  create(kind: string, id: string, fields: Record['fields']): void {
+  create(kind: string, id: string, fields: Fields): void {
     const draft = { kind, id, fields };
     this.#drafts ??= new Map();
     this.#drafts.set(keyText(draft), draft);
@@ -319,26 +294,16 @@ export class Transaction {
     return found;
   }
 
-  emit(effect: Effect): void {
+  emit(effect: RuntimeEffect<A>): void {
     this.effects.push(effect);
   }
 
-  log(
-    level: LogLevel,
-    target: string,
-    message: string,
-    fields: { readonly [name: string]: Json } = {},
-  ): void {
+  log(level: LogLevel, target: string, message: string, fields: JsonObject = {}): void {
     this.emit({ kind: 'log', level, target, message, fields });
   }
 
   timestamp(): Timestamp {
-    return this.#nextStamp();
-  }
-
-  /** A new id that names its maker. */
-  newObjectId(): string {
-    return this.#tag + this.newId();
+    return this.#backing.nextTimestamp();
   }
 
   /** A new 128-bit id, 22 characters of base64url: the same one each time this input is run. */
@@ -360,6 +325,14 @@ export function remember(memory: Memory, miss: Miss, loaded: Loaded): void {
   for (const [index, range] of miss.ranges.entries()) {
     memory.selections.set(rangeText(range), loaded.ranges[index]!);
   }
+}
+
+type Deferred = Extract<GossipEffect, { kind: 'after-commit' | 'queue' | 'barrier-passed' }>;
+
+function isDeferred(effect: GossipEffect): effect is Deferred {
+  return (
+    effect.kind === 'after-commit' || effect.kind === 'queue' || effect.kind === 'barrier-passed'
+  );
 }
 
 /** Never the text of a selection, which begins with a brace. */

@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freshMemory } from './transaction.ts';
-import { isRequest, type Task, WaitingRoom } from './waiting-room.ts';
+import { type Task, WaitingRoom } from './waiting-room.ts';
 
 const ORDER = { kind: 'order', id: 'o' };
 const OTHER = { kind: 'order', id: 'p' };

@@ -1,31 +1,33 @@
-// Jobs that wait for a record to change, each until its moment. Invariant: a job leaves exactly
-// once: when its record changes, when its time is over, or when its client has gone.
-// Never here: running jobs, clocks.
+// Tasks that wait for a record to change, each with a timeout.
+// Invariant: a task leaves exactly once: when its key changes, on timeout, or when its client has gone.
 
-import type { Input, News } from '../contract/input.ts';
 import { keyText, type RecordKey } from '../crdt/record.ts';
 import type { Memory } from './transaction.ts';
 
-/** An input on its way through the node, with what it remembers between runs. */
+/** An input or a page of a task, on its way through the node. */
 export interface Task {
-  readonly input: Input;
+  /** For error messages. */
+  readonly name: string;
+  /** The number of the client request, if it is one. */
+  readonly request: number | undefined;
+  /** Its rows bypass the cache. */
+  readonly isScan: boolean;
   readonly memory: Memory;
-  /** How often it had to be parked for records. */
+  /** How many cache misses it has had, and the keys of all of them. */
   loads: number;
-  /** The records that it was parked for, some perhaps more than once. */
   readonly missed: RecordKey[];
 }
 
-interface Waiting {
-  readonly job: Task;
+interface Waiting<T> {
+  readonly task: T;
   readonly key: string;
   readonly untilMonoMs: number;
 }
 
-export class WaitingRoom {
-  readonly #byKey = new Map<string, Set<Waiting>>();
+export class WaitingRoom<T extends Task> {
+  readonly #byKey = new Map<string, Set<Waiting<T>>>();
   /** A request waits for one thing at a time. */
-  readonly #byRequest = new Map<number, Waiting>();
+  readonly #byRequest = new Map<number, Waiting<T>>();
   #size = 0;
 
   get size(): number {
@@ -33,30 +35,24 @@ export class WaitingRoom {
   }
 
   /** Until a moment, or until it has to be answered. */
-  enter(job: Task, key: RecordKey, monoMs: number): void {
-    const untilMonoMs = Math.min(monoMs, job.memory.untilMonoMs);
-    const waiting = { job, key: keyText(key), untilMonoMs };
+  enter(task: T, key: RecordKey, monoMs: number): void {
+    const untilMonoMs = Math.min(monoMs, task.memory.deadlineMonoMs);
+    const waiting = { task, key: keyText(key), untilMonoMs };
     const others = this.#byKey.get(waiting.key);
     if (others === undefined) this.#byKey.set(waiting.key, new Set([waiting]));
     else others.add(waiting);
-    if (job.input.kind === 'request') this.#byRequest.set(job.input.request, waiting);
+    if (task.request !== undefined) this.#byRequest.set(task.request, waiting);
     this.#size++;
   }
 
-  /** Leaves word for the request that this is about. */
-  tell(news: News): void {
-    const waiting = this.#byRequest.get(news.request);
-    if (waiting !== undefined) waiting.job.memory.news = news;
-  }
-
-  /** The jobs that waited for this record, in the order they came. */
-  leave(key: RecordKey): readonly Task[] {
+  /** The tasks that waited for this record, in the order they came. */
+  leave(key: RecordKey): readonly T[] {
     if (this.#size === 0) return [];
     return this.#remove(this.#byKey.get(keyText(key)) ?? []);
   }
 
-  /** The jobs whose time is over. */
-  expire(monoMs: number): readonly Task[] {
+  /** The tasks whose time is over. */
+  expire(monoMs: number): readonly T[] {
     const all = [...this.#byKey.values()].flatMap((waiting) => [...waiting]);
     return this.#remove(all.filter(({ untilMonoMs }) => untilMonoMs <= monoMs));
   }
@@ -67,21 +63,17 @@ export class WaitingRoom {
     if (waiting !== undefined) this.#remove([waiting]);
   }
 
-  #remove(leaving: Iterable<Waiting>): readonly Task[] {
-    const jobs: Task[] = [];
+  #remove(leaving: Iterable<Waiting<T>>): readonly T[] {
+    const tasks: T[] = [];
     for (const waiting of leaving) {
-      const { job, key } = waiting;
+      const { task, key } = waiting;
       const others = this.#byKey.get(key)!;
       others.delete(waiting);
       if (others.size === 0) this.#byKey.delete(key);
-      if (job.input.kind === 'request') this.#byRequest.delete(job.input.request);
-      jobs.push(job);
+      if (task.request !== undefined) this.#byRequest.delete(task.request);
+      tasks.push(task);
     }
-    this.#size -= jobs.length;
-    return jobs;
+    this.#size -= tasks.length;
+    return tasks;
   }
-}
-
-export function isRequest({ input }: Task, request: number): boolean {
-  return input.kind === 'request' && input.request === request;
 }

@@ -2,9 +2,9 @@
 // Invariant: messages arrive in the order they were sent. Never here: other faults; the simulator
 // has them.
 
-import type { Input } from '../contract/input.ts';
 import type { NodeDescriptor } from '../gossip/descriptor.ts';
 import type { Json } from '../lib/json.ts';
+import type { Input } from '../modules.ts';
 import { Rig, type RigOptions } from './rig.ts';
 
 const PAGE = { records: 50, bytes: 100_000 };

@@ -4,25 +4,28 @@
 
 import { createPrimitives } from '../../io/crypto/primitives.ts';
 import { readAttestation } from '../../io/validate/device-attest-01.ts';
-import type { Effect, RangeQuery, WebResponse } from '../contract/effect.ts';
+import { responseOf } from '../contract/admin-response.ts';
+import type { NodeOptions } from '../contract/akamu.ts';
+import type { Effect, WebResponse } from '../contract/effect.ts';
 import { type Identifier, readIdentifier } from '../contract/identifier.ts';
-import type { Command, Input, Via, WebRequest } from '../contract/input.ts';
+import type { Via, WebRequest } from '../contract/input.ts';
 import type { IssueAnswer, IssueRequest, IssueResult } from '../contract/issuance.ts';
 import type { Policy } from '../contract/policy.ts';
 import type { CertificateFacts, Primitives } from '../contract/primitives.ts';
 import type { ValidationRequest, ValidationResult } from '../contract/validation.ts';
-import { columnsOf, meets, type Selection } from '../crdt/columns.ts';
+import type { RangeQuery } from '../crdt/columns.ts';
+import { meets, type Selection } from '../crdt/columns.ts';
 import { changedMetadata, replicaFrom } from '../crdt/metadata.ts';
 import { keyText, type Record } from '../crdt/record.ts';
 import { emptyReplica, type ReplicaState } from '../crdt/replica.ts';
-import { refuseRecord } from '../crdt/schema.ts';
 import { issuerOf } from '../gossip/descriptor.ts';
-import type { GossipOptions } from '../gossip/gossip.ts';
 import { fromBase64Url, fromUtf8, toBase64, toBase64Url, toHex, toUtf8 } from '../lib/bytes.ts';
 import type { Reading } from '../lib/json.ts';
 import { DAY_MS, type Now } from '../lib/time.ts';
-import { Node, type NodeOptions } from '../node.ts';
-import { faultOf } from '../object/contents.ts';
+import type { Command, Input } from '../modules.ts';
+import { SCHEMA } from '../modules.ts';
+import { Node } from '../node.ts';
+import type { ClusterOptions } from '../runtime/contract.ts';
 
 export const BASE_URL = 'https://ca.test';
 
@@ -107,7 +110,7 @@ export interface RigOptions {
   readonly policy?: Partial<Policy>;
   readonly limits?: NodeOptions['limits'];
   readonly node?: string;
-  readonly gossip?: GossipOptions;
+  readonly gossip?: ClusterOptions;
   /** The database of an earlier rig, to start from. */
   readonly database?: Map<string, Record>;
   /** Its small facts; without them only the position is guessed from the records. */
@@ -182,10 +185,10 @@ export class Rig {
   }
 
   #replicaOf(options: RigOptions, node: string): ReplicaState {
-    const known = replicaFrom(this.facts, `boot${this.database.size}`);
+    const known = replicaFrom(SCHEMA, this.facts, `boot${this.database.size}`);
     if (known !== undefined && 'origin' in known) return known;
     const seqs = [...(options.database ?? new Map()).values()].map(({ dot }) => dot.seq);
-    const fresh = { ...emptyReplica(`${node}.1`, 'boot'), seq: Math.max(0, ...seqs) };
+    const fresh = { ...emptyReplica(SCHEMA, `${node}.1`, 'boot'), seq: Math.max(0, ...seqs) };
     for (const [name, value] of changedMetadata(undefined, fresh)) this.facts.set(name, value!);
     return fresh;
   }
@@ -280,6 +283,9 @@ export class Rig {
         this.#responses.set(effect.request, effect.response);
         this.#nodes.get(effect.request)?.(effect.response);
         return undefined;
+      case 'result':
+        this.#responses.set(effect.request, responseOf(effect.result));
+        return undefined;
       case 'load': {
         this.loads++;
         const records = effect.keys.map((key) => this.database.get(keyText(key)));
@@ -338,7 +344,9 @@ export class Rig {
   }
 
   select(selection: Selection): readonly Record[] {
-    const found = [...this.database.values()].filter((record) => meets(record, selection));
+    const found = [...this.database.values()].filter(
+      (record) => record.kind === selection.kind && meets(SCHEMA.columnsOf(record), selection),
+    );
     found.sort((a, b) => (a.id < b.id ? -1 : 1));
     const rest = found.filter(({ id }) => id > (selection.afterId ?? ''));
     return rest.slice(0, selection.limit);
@@ -364,15 +372,15 @@ export class Rig {
     return record;
   }
 
-  columns(kind: string, id: string): ReturnType<typeof columnsOf> {
-    return columnsOf(this.record(kind, id));
+  columns(kind: string, id: string): ReturnType<typeof SCHEMA.columnsOf> {
+    return SCHEMA.columnsOf(this.record(kind, id));
   }
 }
 
 /** Peers refuse a page for one unsound record: no node may ever write one, whatever it was told. */
 function requireSound(record: Record): void {
   const { kind, id, fields } = record;
-  const fault = refuseRecord(kind, id, fields) ?? faultOf(record);
+  const fault = SCHEMA.malformed(kind, id, fields) ?? SCHEMA.invalid(record);
   if (fault === undefined) return;
   throw new Error(`a record that peers refuse was written: ${fault} of ${JSON.stringify(record)}`);
 }

@@ -1,8 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { NonceIdentity } from '../contract/akamu.ts';
 import { fromBase64Url, toBase64Url } from '../lib/bytes.ts';
 import { PRIMITIVES } from '../testing/rig.ts';
-import { NonceBook, type NonceIdentity } from './nonce.ts';
+import { NonceBook } from './nonce.ts';
 
 const HOUR_MS = 3_600_000;
 const IDENTITY: NonceIdentity = {

@@ -4,9 +4,12 @@
 // Invariant: of every nonce `spend` accepts at most one use, whatever else happens.
 // Never here: redeeming a nonce of another node at its issuer (core/cluster/redeem.ts).
 
+import type { Context, NonceIdentity } from '../contract/akamu.ts';
+import { LIMITS } from '../contract/limits.ts';
 import type { Primitives } from '../contract/primitives.ts';
 import { assert } from '../lib/assert.ts';
 import { equalBytes, fromBase64Url, toBase64Url, toHex } from '../lib/bytes.ts';
+import { slot } from '../runtime/context.ts';
 
 /** Octets of the parts, in order; 45 bytes make 60 characters. */
 const ISSUER = 8;
@@ -16,15 +19,6 @@ const POSITION = 6;
 const SECONDS = 5;
 const BODY = ISSUER + BOOT + COUNTER + POSITION + SECONDS;
 const MAC = 16;
-
-export interface NonceIdentity {
-  /** 8 bytes that name the node. */
-  readonly issuer: Uint8Array;
-  /** 4 bytes drawn at every start: what was spent before it is forgotten. */
-  readonly boot: Uint8Array;
-  /** MAC key, the same on every node of a cluster. */
-  readonly key: Uint8Array;
-}
 
 export type NonceReading =
   | { readonly ok: true; readonly counter: number }
@@ -156,3 +150,8 @@ function readInteger(bytes: Uint8Array, offset: number, octets: number): number 
 function bad(reason: string): NonceReading {
   return { ok: false, reason };
 }
+
+export const noncesOf = slot(({ options: { nonces, primitives, limits } }: Context) => {
+  const window = limits?.nonceWindow ?? LIMITS.nonceWindow;
+  return new NonceBook(nonces, primitives, window, LIMITS.nonceLifetimeMs);
+});

@@ -4,8 +4,8 @@
 
 import type { Relayed } from '../contract/effect.ts';
 import type { Identifier } from '../contract/identifier.ts';
+import type { Coverage } from '../gossip/contract.ts';
 import type { Json } from '../lib/json.ts';
-import type { Coverage } from '../runtime/transaction.ts';
 
 const URN = 'urn:ietf:params:acme:error:';
 

@@ -4,7 +4,8 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Effect, Relayed, WebResponse } from '../../core/contract/effect.ts';
-import type { Input, Unanswered } from '../../core/contract/input.ts';
+import type { Unanswered } from '../../core/contract/input.ts';
+import type { Input } from '../../core/modules.ts';
 import { Driver, type Ports } from './driver.ts';
 
 const WEB = { method: 'POST', target: '/', contentType: 'application/jose+json', body: '{}' };

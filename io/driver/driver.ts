@@ -2,8 +2,9 @@
 // and Node's timers to the callback ports of core/host, and offers promises to the server.
 // Ordering and durability rules belong in core/runtime and core/host, which the simulator runs too.
 
+import { responseOf } from '../../core/contract/admin-response.ts';
 import type { Effect, EffectOf, Relayed, WebResponse } from '../../core/contract/effect.ts';
-import type { Command, Input, Unanswered, Via, WebRequest } from '../../core/contract/input.ts';
+import type { Unanswered, Via, WebRequest } from '../../core/contract/input.ts';
 import type { IssueAnswer, IssueRequest } from '../../core/contract/issuance.ts';
 import type { LogOrder, SignedLog } from '../../core/contract/log.ts';
 import type {
@@ -18,6 +19,7 @@ import type { BuiltList, CrlOrder, HostPorts } from '../../core/host/ports.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Now } from '../../core/lib/time.ts';
+import type { Command, Input, ResultOf } from '../../core/modules.ts';
 import { EXCHANGE_FAULTS, type ExchangeFaultReason } from '../../core/runtime/exchanges.ts';
 import type { StateMachine } from '../../core/runtime/executor.ts';
 import type { Store } from '../store/store.ts';
@@ -127,8 +129,13 @@ export class Driver {
   }
 
   /** Runs an admin command for operator `by`. Undefined if the node stopped first. */
-  administer(command: Command, by?: string): Promise<WebResponse | undefined> {
+  command<C extends Command>(command: C, by?: string): Promise<ResultOf<C> | undefined> {
     return new Promise((resolve) => this.#host.command(command, resolve, by));
+  }
+
+  async administer(command: Command, by?: string): Promise<WebResponse | undefined> {
+    const result = await this.command(command, by);
+    return result && responseOf(result);
   }
 
   submit(input: Input): void {

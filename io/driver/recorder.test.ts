@@ -3,9 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Input } from '../../core/contract/input.ts';
+import type { NodeOptions } from '../../core/contract/akamu.ts';
 import { emptyReplica } from '../../core/crdt/replica.ts';
-import { Node, type NodeOptions } from '../../core/node.ts';
+import type { Input } from '../../core/modules.ts';
+import { SCHEMA } from '../../core/modules.ts';
+import { Node } from '../../core/node.ts';
 import { createPrimitives } from '../crypto/primitives.ts';
 import { recordedNode } from './recorder.ts';
 import { readRecordingLine } from './recording.ts';
@@ -17,7 +19,7 @@ const refuse = (): { readonly ok: false; readonly reason: string } => ({ ok: fal
 
 const OPTIONS: NodeOptions = {
   node: 'a',
-  replica: emptyReplica('a.1', '1'),
+  replica: emptyReplica(SCHEMA, 'a.1', '1'),
   nonces: { issuer: new Uint8Array(8), boot: new Uint8Array(4), key: NONCE_KEY },
   sealingKey: NONCE_KEY,
   policy: {

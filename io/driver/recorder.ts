@@ -6,11 +6,12 @@
 
 import { closeSync, mkdirSync, openSync, readdirSync, unlinkSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
+import type { NodeOptions } from '../../core/contract/akamu.ts';
 import type { Effect } from '../../core/contract/effect.ts';
-import type { Input } from '../../core/contract/input.ts';
 import type { Primitives } from '../../core/contract/primitives.ts';
 import type { Now } from '../../core/lib/time.ts';
-import { Node, type NodeOptions } from '../../core/node.ts';
+import type { Input } from '../../core/modules.ts';
+import { Node } from '../../core/node.ts';
 import {
   digestEffects,
   inputWithoutKeys,

@@ -6,10 +6,10 @@
 // replayed without them.
 
 import { createHash } from 'node:crypto';
+import type { NodeOptions } from '../../core/contract/akamu.ts';
 import type { Effect } from '../../core/contract/effect.ts';
-import type { Input } from '../../core/contract/input.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { NodeOptions } from '../../core/node.ts';
+import type { Input } from '../../core/modules.ts';
 
 /** Changes whenever old capsules cannot be replayed any more. */
 export const RECORDING_FORMAT = 1;

@@ -3,9 +3,10 @@
 // Invariant: nothing handed in or out is shared with what is kept.
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { Loaded } from '../../core/contract/input.ts';
 import { meets, type Selection } from '../../core/crdt/columns.ts';
 import type { Record, RecordKey } from '../../core/crdt/record.ts';
+import { SCHEMA } from '../../core/modules.ts';
+import type { Loaded } from '../../core/runtime/contract.ts';
 import { isSatisfiable, recordOf, requireKey, requireLimit, requireMeta, rowOf } from './row.ts';
 import {
   type Batch,
@@ -73,7 +74,9 @@ export class MemoryStore implements Store {
       const { afterId } = selection;
       return this.#page(selection.limit, (record) => {
         const isBeyond = afterId === undefined || compareBytes(record.id, afterId) > 0;
-        return isBeyond && meets(record, selection);
+        return (
+          isBeyond && record.kind === selection.kind && meets(SCHEMA.columnsOf(record), selection)
+        );
       });
     });
   }

@@ -3,10 +3,10 @@
 // Invariant: a row that was made here can be stored by every adapter; recordOf(rowOf(r)) equals r.
 
 import { takeFieldsText } from '../../core/crdt/canonical.ts';
-import { columnsOf, type Selection } from '../../core/crdt/columns.ts';
+import type { Selection } from '../../core/crdt/columns.ts';
 import type { Record, RecordKey } from '../../core/crdt/record.ts';
-import { MAX_FIELDS_SIZE } from '../../core/crdt/schema.ts';
 import { assert } from '../../core/lib/assert.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import { mayDropTerms, searchTermsOf } from '../../core/object/search-terms.ts';
 import { StoreError } from './store.ts';
 
@@ -44,7 +44,7 @@ export const KEY_LIMITS = {
  */
 export const MAX_FIELDS_BYTES = 6_291_456;
 // JSON writes a control character as six bytes, and nothing as more.
-assert(6 * MAX_FIELDS_SIZE <= MAX_FIELDS_BYTES, 'what the core lets in can be stored');
+assert(6 * SCHEMA.maxFieldsSize <= MAX_FIELDS_BYTES, 'what the core lets in can be stored');
 
 /** Most records a page may ask for. */
 export const MAX_PAGE_RECORDS = 10_000;
@@ -60,7 +60,7 @@ export function rowOf(record: Record): Row {
   if (!Number.isSafeInteger(dot.seq) || dot.seq < 0) refuse(`seq ${dot.seq} of ${kind} ${id}`);
   const text = takeFieldsText(fields);
   requireSize(`the fields of ${kind} ${id}`, text);
-  const { owner, name, state, expiresMs } = columnsOf(record);
+  const { owner, name, state, expiresMs } = SCHEMA.columnsOf(record);
   return [
     kind,
     id,

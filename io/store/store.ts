@@ -4,11 +4,11 @@
 // for before it. Never here: SQL, and what any kind of record means.
 
 import type { EffectOf } from '../../core/contract/effect.ts';
-import type { Loaded } from '../../core/contract/input.ts';
 import { LIMITS } from '../../core/contract/limits.ts';
 import type { Selection } from '../../core/crdt/columns.ts';
 import type { Record, RecordKey } from '../../core/crdt/record.ts';
 import { assert } from '../../core/lib/assert.ts';
+import type { Loaded } from '../../core/runtime/contract.ts';
 import { OperatorError } from '../operator-error.ts';
 
 /** Changes that become durable together. Applied in this order: records, forget, meta. */

@@ -3,8 +3,8 @@
 // Invariant: what cannot be told for certain is a refusal that names the way on. Never here: whether the
 // answer is right (core/acme/mail-reply.ts).
 
+import type { MailReplyCommand } from '../../core/acme/mail-reply.ts';
 import { readIdentifier } from '../../core/contract/identifier.ts';
-import type { MailReplyCommand } from '../../core/contract/input.ts';
 import { domainOf } from '../../core/contract/mail-address.ts';
 import { bad } from '../../core/lib/json.ts';
 import { isSignedBy } from './authentication-results.ts';

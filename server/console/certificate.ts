@@ -1,7 +1,7 @@
 // The page of one certificate: what it contains, who ordered it, and the dialog that revokes it.
 // Invariant: names in a certificate stay text, whatever they hold.
 
-import { SERVER } from '../../core/ca/own-certificate.ts';
+import { SERVER } from '../../core/object/records.ts';
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
 import type { CertificateDetails } from '../records/certificates.ts';
 import type { WithRequester } from '../records/requesters.ts';

@@ -1,7 +1,7 @@
 // Who ordered a certificate, in words that an operator recognizes.
 // Invariant: it links to the account only if the viewer may open it.
 
-import { SERVER } from '../../core/ca/own-certificate.ts';
+import { SERVER } from '../../core/object/records.ts';
 import { contactText, type WithRequester } from '../records/requesters.ts';
 import { type Html, html } from '../welcome/html.ts';
 import { mono } from './format.ts';

@@ -3,7 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Effect } from '../../core/contract/effect.ts';
-import type { Input } from '../../core/contract/input.ts';
+import type { Input } from '../../core/modules.ts';
 import { ATTEMPT } from '../../core/testing/attempt.ts';
 import { createMetrics } from '../../io/metrics.ts';
 import { watchCore } from './meter.ts';

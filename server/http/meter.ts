@@ -4,9 +4,9 @@
 
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { EventKind } from '../../core/contract/event.ts';
-import type { Input } from '../../core/contract/input.ts';
 import { labelOf } from '../../core/contract/labels.ts';
 import type { AttemptedType } from '../../core/contract/validation.ts';
+import type { Input } from '../../core/modules.ts';
 import type { ChannelStats } from '../../io/channel/channel.ts';
 import type { Watch } from '../../io/driver/driver.ts';
 import type { Log } from '../../io/log.ts';

@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { valueOf } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
-import { recallOf } from '../../core/revocation/recall.ts';
+import { recallOf } from '../../core/object/recall.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import {

@@ -2,9 +2,9 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Command } from '../../core/contract/input.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
+import type { Command } from '../../core/modules.ts';
 import { done } from '../../core/runtime/result.ts';
 import { createLog } from '../../io/log.ts';
 import type { OpenedCa } from '../ca/ca.ts';

@@ -2,7 +2,7 @@
 // and does all tasks if so. When it dies another one is.
 // Invariant: every task can be done twice without harm; one that fails or takes long keeps no other from
 // being done.
-// Never here: who it is (core/cluster/singleton.ts), what the tasks are.
+// Never here: who it is (core/notifications/singleton.ts), what the tasks are.
 
 import type { Log } from '../../io/log.ts';
 import type { OperatorSide, OperatorView } from '../node/engine.ts';

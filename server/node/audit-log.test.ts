@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { WebResponse } from '../../core/contract/effect.ts';
-import type { Command } from '../../core/contract/input.ts';
+import type { Command } from '../../core/modules.ts';
 import { type AuditPage, auditPageIn } from '../../core/object/audit-page.ts';
 import { Client } from '../../core/testing/client.ts';
 import { Rig } from '../../core/testing/rig.ts';

@@ -5,8 +5,8 @@
 import type { DigestKey } from '../../core/crdt/digest.ts';
 import type { DeltaLimits } from '../../core/crdt/serve.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
-import type { GossipOptions } from '../../core/gossip/gossip.ts';
 import { assert } from '../../core/lib/assert.ts';
+import type { ClusterOptions as GossipOptions } from '../../core/runtime/contract.ts';
 import type { ChannelLimits } from '../../io/channel/channel.ts';
 import type { Config, GossipConfig } from '../../io/config/index.ts';
 import { parseListenAddress, urlOf } from '../../io/config/setting/address.ts';

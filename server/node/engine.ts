@@ -4,15 +4,17 @@
 
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { NodeOptions } from '../../core/contract/akamu.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';
-import type { Command, WebRequest } from '../../core/contract/input.ts';
+import type { WebRequest } from '../../core/contract/input.ts';
 import { LOG_CA } from '../../core/contract/log.ts';
 import { defaultCa, type Policy } from '../../core/contract/policy.ts';
 import type { Primitives } from '../../core/contract/primitives.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { GossipOptions } from '../../core/gossip/gossip.ts';
 import { fromBase64Url, toHex } from '../../core/lib/bytes.ts';
-import { Node, type NodeOptions } from '../../core/node.ts';
+import type { Command } from '../../core/modules.ts';
+import { Node } from '../../core/node.ts';
 import type { ChannelStats } from '../../io/channel/channel.ts';
 import {
   type Answered,

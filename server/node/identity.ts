@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
 import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { Store } from '../../io/store/store.ts';
 
@@ -26,7 +27,7 @@ export async function loadIdentity(
 ): Promise<NodeIdentity> {
   const meta = await store.meta();
   const known = keyed ?? meta.get('node');
-  const replica = replicaFrom(meta, boot);
+  const replica = replicaFrom(SCHEMA, meta, boot);
   if (replica !== undefined && 'broken' in replica) {
     throw new OperatorError(
       `the database is corrupted: metadata entry "${replica.broken}" is invalid`,
@@ -39,7 +40,7 @@ export async function loadIdentity(
     return { node: known, replica };
   }
   const node = known ?? toBase64Url(randomBytes(20));
-  const fresh = emptyReplica(`${node}.${boot}`, boot);
+  const fresh = emptyReplica(SCHEMA, `${node}.${boot}`, boot);
   const facts = new Map([...changedMetadata(undefined, fresh), ['node', node] as const]);
   await store.commit({ records: [], forget: [], meta: facts });
   return { node, replica: fresh };

@@ -3,13 +3,13 @@
 
 import { randomBytes } from 'node:crypto';
 import { gate, type OwnApplication } from '../../core/acme/gate.ts';
+import type { OwnCertificateCommand } from '../../core/ca/own-certificate.ts';
 import {
   type Identifier,
   readDnsName,
   readIpAddress,
   sortIdentifiers,
 } from '../../core/contract/identifier.ts';
-import type { OwnCertificateCommand } from '../../core/contract/input.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
 import { toPem } from '../../io/files/pem.ts';

@@ -1,6 +1,6 @@
 // Checks the status of the server's own certificates, which no ACME client watches for it.
 
-import { recallOf } from '../../core/revocation/recall.ts';
+import { recallOf } from '../../core/object/recall.ts';
 import type { OperatorView } from './engine.ts';
 
 /** Whether the certificate was revoked or recalled, and so must be replaced now. */

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { WebResponse } from '../../core/contract/effect.ts';
-import type { Command } from '../../core/contract/input.ts';
+import type { Command } from '../../core/modules.ts';
 import { done, refusal } from '../../core/runtime/result.ts';
 import { makeNodeKeys, type NodeKeys, readNodeKeys } from '../../io/identity/node-keys.ts';
 import type { Batch } from '../../io/store/store.ts';

@@ -3,11 +3,10 @@
 // Never here: HTTP, what is asked of the core, what counts as renewed (renewals.ts).
 
 import { revocationReason } from '../../core/acme/compromise.ts';
-import { SERVER } from '../../core/ca/own-certificate.ts';
 import { isWithin } from '../../core/contract/role.ts';
 import { isTimestamp, timestampMs } from '../../core/crdt/hlc.ts';
 import type { Record } from '../../core/crdt/record.ts';
-import { certificateSpec, registerMember } from '../../core/object/records.ts';
+import { certificateSpec, registerMember, SERVER } from '../../core/object/records.ts';
 import { REVOCATION_REASONS, reasonName } from '../../core/object/revocation-reason.ts';
 import { MAX_VALUES, TERMS, termOf } from '../../core/object/search-terms.ts';
 import { toPem } from '../../io/files/pem.ts';

@@ -6,15 +6,9 @@
 
 import { valueOf } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
+import { endKey, isEnded, type Recall, recallOf, replacedMsOf } from '../../core/object/recall.ts';
 import { certificateSpec, storedStatus } from '../../core/object/records.ts';
 import { TERMS, termOf } from '../../core/object/search-terms.ts';
-import {
-  endKey,
-  isEnded,
-  type Recall,
-  recallOf,
-  replacedMsOf,
-} from '../../core/revocation/recall.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import { issuedMsOf } from './certificates.ts';
 import { groupBy, recordsOf } from './find.ts';

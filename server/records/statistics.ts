@@ -4,8 +4,8 @@
 // counting took, so that nobody who looks often keeps the database busy.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SERVER } from '../../core/ca/own-certificate.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
+import { SERVER } from '../../core/object/records.ts';
 import { TERMS } from '../../core/object/search-terms.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Sql } from './find.ts';

@@ -3,7 +3,7 @@
 // Invariant: whoever answers has both parts of the token; mails may come twice, and are answered twice.
 // Never here: how a mail gets lost (internet.ts).
 
-import type { MailReplyCommand } from '../../core/contract/input.ts';
+import type { MailReplyCommand } from '../../core/acme/mail-reply.ts';
 import type { ValidationRequest } from '../../core/contract/validation.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
 import { SECOND } from '../lib/clock.ts';

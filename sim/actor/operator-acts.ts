@@ -3,15 +3,18 @@
 // Invariant: an operator knows what some node has on its disk, and may ask any other node for it.
 // Never here: asking, waiting, judging answers (sim/check/model-command.ts).
 
-import type { CaCommand } from '../../core/contract/input.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
+import type { Command } from '../../core/modules.ts';
 import { type Draws, stream } from '../lib/prng.ts';
 import type { Options } from '../plan/options.ts';
 import type { OperatorDecision } from '../plan/plan.ts';
 import { POLICY, SHARED_KID } from '../world/build.ts';
 import { MADE_KIDS } from '../world/rules.ts';
 import type { WorldView } from '../world/world.ts';
+
+/** The commands with which operators act on what clients have created. */
+export type CaCommand = Extract<Command, { kind: 'revoke' | 'deactivate' | 'revoke-eab' }>;
 
 const OF = stream('operator.of');
 const PICK = stream('operator.pick');

@@ -6,9 +6,10 @@
 // another, until one has confirmed it or no node has the thing any more.
 // Never here: what an act is about (operator-acts.ts).
 
-import type { CaCommand, Command, RecallCommand } from '../../core/contract/input.ts';
 import { valueOf } from '../../core/crdt/lattice.ts';
 import { readDescriptor } from '../../core/gossip/descriptor.ts';
+import type { Command } from '../../core/modules.ts';
+import type { RecallCommand } from '../../core/revocation/recall.ts';
 import { MS, SECOND } from '../lib/clock.ts';
 import { stream } from '../lib/prng.ts';
 import { isLiar } from '../plan/members.ts';
@@ -18,6 +19,7 @@ import type { Actor, ActorFactory, OpenRequest, World } from '../world/world.ts'
 import { plainRequest } from './client-request.ts';
 import { talk } from './command.ts';
 import { isStaffMatter, loginOf, type StaffCommand, staffCommandOf } from './operator-accounts.ts';
+import type { CaCommand } from './operator-acts.ts';
 import { commandOf, drawAct, idOf, isAct, isPossible } from './operator-acts.ts';
 import { planActs } from './operator-plan.ts';
 import { isRecallMatter, recallCommandOf } from './recalls.ts';

@@ -3,14 +3,15 @@
 // Invariant: draws are of this file alone, so that no other decision of a seed depends on them.
 // Never here: asking nodes (operator.ts), what a right answer is (sim/check/model-recall.ts).
 
-import type { CaCommand, RecallCommand } from '../../core/contract/input.ts';
 import { valueOf } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { recallOf } from '../../core/revocation/recall.ts';
+import { recallOf } from '../../core/object/recall.ts';
+import type { RecallCommand } from '../../core/revocation/recall.ts';
 import { stream } from '../lib/prng.ts';
 import type { OperatorDecision, Planner } from '../plan/plan.ts';
 import type { WorldView } from '../world/world.ts';
+import type { CaCommand } from './operator-acts.ts';
 import { planActs } from './operator-plan.ts';
 
 const GAP = stream('recall.gap');

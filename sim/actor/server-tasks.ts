@@ -4,9 +4,9 @@
 // Invariant: draws are of this file alone, so that no other decision of a seed depends on them.
 // Never here: asking nodes (operator.ts), what a right answer is (sim/check/model-task.ts).
 
-import type { Command } from '../../core/contract/input.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
 import type { Json } from '../../core/lib/json.ts';
+import type { Command } from '../../core/modules.ts';
 import { stream } from '../lib/prng.ts';
 import type { OperatorDecision, Planner } from '../plan/plan.ts';
 import { MADE_KIDS, madeSecret } from '../world/rules.ts';

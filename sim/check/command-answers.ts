@@ -2,7 +2,7 @@
 // Invariant: an answer belongs to the process that took the command.
 
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
-import type { Command } from '../../core/contract/input.ts';
+import type { Command } from '../../core/modules.ts';
 import type { Observation } from '../world/observation.ts';
 
 export interface Told {

@@ -11,6 +11,7 @@ import { valueOf } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import type { Json, JsonObject } from '../../core/lib/json.ts';
 import { formatTime } from '../../core/lib/time.ts';
+import { recallOf } from '../../core/object/recall.ts';
 import {
   authorizationSpec,
   authorizationStatus,
@@ -20,7 +21,6 @@ import {
   registerMember,
   storedStatus,
 } from '../../core/object/records.ts';
-import { recallOf } from '../../core/revocation/recall.ts';
 import { bodyOf, headerOf, idOf, type RequestFacts } from '../actor/exchange-facts.ts';
 import { serialOfRenewal } from '../actor/serial-number.ts';
 import { POLICY } from '../world/build.ts';

@@ -3,13 +3,13 @@
 // Invariant: reads only. Never here: which acts happen (sim/actor/operator-acts.ts).
 
 import type { WebResponse } from '../../core/contract/effect.ts';
-import type { CaCommand } from '../../core/contract/input.ts';
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { valueOf } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { registerMember, storedStatus } from '../../core/object/records.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
+import type { CaCommand } from '../actor/operator-acts.ts';
 import { aboutOf } from '../actor/operator-acts.ts';
 import { accountStatusOf } from './model.ts';
 import type { NodeShelf } from './model-store.ts';

@@ -3,10 +3,10 @@
 // Invariant and never here: see model-command.ts.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
-import type { RecallCommand } from '../../core/contract/input.ts';
 import type { Record } from '../../core/crdt/record.ts';
+import { recallOf, replacedMsOf } from '../../core/object/recall.ts';
 import { certificateSpec, storedStatus } from '../../core/object/records.ts';
-import { recallOf, replacedMsOf } from '../../core/revocation/recall.ts';
+import type { RecallCommand } from '../../core/revocation/recall.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
 import type { NodeShelf } from './model-store.ts';
 

@@ -4,7 +4,6 @@
 // Invariant: for one request and one state the set of right outcomes is fixed. Never here: nonces
 // (nonce-single-use.ts), bodies (model-body.ts), where records come from.
 
-import { SERVER } from '../../core/ca/own-certificate.ts';
 import { type Identifier, identifierKey, sortIdentifiers } from '../../core/contract/identifier.ts';
 import { CHALLENGE_TYPES } from '../../core/contract/validation.ts';
 import { sameJson } from '../../core/crdt/canonical.ts';
@@ -22,6 +21,7 @@ import {
   challengeStatus,
   orderSpec,
   registerMember,
+  SERVER,
   storedStatus,
 } from '../../core/object/records.ts';
 import type { Bend, Inner, RequestFacts } from '../actor/exchange-facts.ts';

@@ -9,8 +9,8 @@ import { sameJson } from '../../core/crdt/canonical.ts';
 import { leqFields } from '../../core/crdt/merge.ts';
 import { keyText } from '../../core/crdt/record.ts';
 import { vectorOf } from '../../core/crdt/replica.ts';
-import { isDeletable, isTombstone } from '../../core/crdt/schema.ts';
 import { covers, sameVector } from '../../core/crdt/version-vector.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import { type Engine, Nodes, type SmallNode, SOUND } from './node.ts';
 import { type Explored, visit } from './visit.ts';
 import {
@@ -123,8 +123,9 @@ function uncoveredBy(
   for (const [dot, { record }] of events) {
     if (!covers(vector, record.dot)) continue;
     const held = records.get(keyText(record));
-    if (held === undefined && isDeletable(record.kind)) continue;
-    if (held === undefined || !leqFields(record.kind, record.fields, held.fields)) return dot;
+    if (held === undefined && SCHEMA.isDeletable(record.kind)) continue;
+    if (held === undefined || !leqFields(SCHEMA, record.kind, record.fields, held.fields))
+      return dot;
   }
   return undefined;
 }
@@ -142,7 +143,7 @@ function sameContents(nodes: readonly SmallNode[]): string | undefined {
     for (const b of nodes) {
       for (const record of a.records.values()) {
         const other = b.records.get(keyText(record));
-        if (other === undefined && isTombstone(record)) continue;
+        if (other === undefined && SCHEMA.isTombstone(record)) continue;
         if (other !== undefined && sameJson(record.fields, other.fields)) continue;
         return `settled nodes differ in ${keyText(record)}`;
       }
@@ -155,18 +156,20 @@ function sameContents(nodes: readonly SmallNode[]): string | undefined {
 function lost(nodes: readonly SmallNode[], events: ReadonlyMap<string, Event>): string | undefined {
   const deleted = new Set<string>();
   for (const { record, mustLast } of events.values()) {
-    if (mustLast && isTombstone(record)) deleted.add(keyText(record));
+    if (mustLast && SCHEMA.isTombstone(record)) deleted.add(keyText(record));
   }
   for (const { record, mustLast } of events.values()) {
     const key = keyText(record);
     const held = nodes[0]!.records.get(key);
     if (deleted.has(key)) {
-      if (held !== undefined && !isTombstone(held)) return `${key} was deleted and comes back`;
+      if (held !== undefined && !SCHEMA.isTombstone(held))
+        return `${key} was deleted and comes back`;
       continue;
     }
     if (!mustLast) continue;
     if (held === undefined) return `${key} is lost`;
-    if (!leqFields(record.kind, record.fields, held.fields)) return `a write of ${key} is lost`;
+    if (!leqFields(SCHEMA, record.kind, record.fields, held.fields))
+      return `a write of ${key} is lost`;
   }
   return undefined;
 }

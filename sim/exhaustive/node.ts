@@ -28,11 +28,11 @@ import {
   reincarnate,
   write,
 } from '../../core/crdt/replica.ts';
-import { isDeletable, isTombstone } from '../../core/crdt/schema.ts';
 import { serve } from '../../core/crdt/serve.ts';
 import type { View } from '../../core/crdt/view.ts';
 import { nextIncarnation } from '../../core/gossip/incarnation.ts';
 import type { Json } from '../../core/lib/json.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
 
 export interface SmallNode {
@@ -92,14 +92,14 @@ export class Nodes {
 
   /** A node with a fresh database. */
   fresh(index: number): SmallNode {
-    return this.#node(emptyReplica(`n${index}.0`, `b${index}-0`), new Map());
+    return this.#node(emptyReplica(SCHEMA, `n${index}.0`, `b${index}-0`), new Map());
   }
 
   /** The process begins again, as its `start`-th, with what is durable. */
   restart(node: SmallNode, index: number, start: number): SmallNode {
     const facts = new Map<string, string>();
     for (const [name, value] of changedMetadata(undefined, node.replica)) facts.set(name, value!);
-    const replica = replicaFrom(facts, `b${index}-${start}`) as ReplicaState;
+    const replica = replicaFrom(SCHEMA, facts, `b${index}-${start}`) as ReplicaState;
     const next = this.#engine.reincarnate(replica, nextIncarnation(replica));
     return this.#node(next, node.records);
   }
@@ -109,7 +109,7 @@ export class Nodes {
   }
 
   purge(node: SmallNode): SmallNode {
-    const tombstones = [...node.records.values()].filter(isTombstone);
+    const tombstones = [...node.records.values()].filter((record) => SCHEMA.isTombstone(record));
     return this.#after(node, this.#engine.purge(node.replica, tombstones, LATER_MS, 0)).node;
   }
 
@@ -157,7 +157,7 @@ export class Nodes {
 
   #pageOf(letter: Letter): Delta {
     let page = this.#pages.get(letter);
-    if (page === undefined) this.#pages.set(letter, (page = decodeDelta(letter.json)!));
+    if (page === undefined) this.#pages.set(letter, (page = decodeDelta(SCHEMA, letter.json)!));
     return page;
   }
 
@@ -166,13 +166,13 @@ export class Nodes {
     let wrong: string | undefined;
     for (const record of put) {
       const before = records.get(keyText(record));
-      if (before !== undefined && !leqFields(record.kind, before.fields, record.fields)) {
+      if (before !== undefined && !leqFields(SCHEMA, record.kind, before.fields, record.fields)) {
         wrong = `${keyText(record)} steps back`;
       }
       records.set(keyText(record), record);
     }
     for (const key of remove) {
-      if (!isDeletable(key.kind)) wrong = `${keyText(key)} is removed`;
+      if (!SCHEMA.isDeletable(key.kind)) wrong = `${keyText(key)} is removed`;
       records.delete(keyText(key));
     }
     const events = put.filter(({ dot }) => dot.origin === state.origin);
@@ -213,7 +213,7 @@ function viewOf({ records }: SmallNode): View {
     },
     deletables: (after, limit) => {
       const found = sorted().filter((record) => {
-        return isDeletable(record.kind) && (after === null || order(after, record) < 0);
+        return SCHEMA.isDeletable(record.kind) && (after === null || order(after, record) < 0);
       });
       return found.sort(order).slice(0, limit);
     },

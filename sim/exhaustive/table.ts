@@ -4,7 +4,7 @@
 import { first, last } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { deletion } from '../../core/crdt/replica.ts';
-import { isTombstone } from '../../core/crdt/schema.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import type { Small } from './exhaustive.ts';
 import type { Budget, SmallWrite } from './world.ts';
 
@@ -104,5 +104,5 @@ function remove(node: number, id: string): SmallWrite {
 }
 
 function live(record: Record | undefined): Record | undefined {
-  return record === undefined || isTombstone(record) ? undefined : record;
+  return record === undefined || SCHEMA.isTombstone(record) ? undefined : record;
 }

@@ -6,6 +6,7 @@
 import { leqFields } from '../../core/crdt/merge.ts';
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import { dotText } from '../../core/crdt/version-vector.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import type { Letter, Nodes, SmallNode, Taken } from './node.ts';
 
 /** What remains to be done to a world: it ends when everything is zero. */
@@ -207,7 +208,7 @@ function forgotten(world: SmallWorld, at: number): SmallWorld {
   for (const [dot, { record }] of world.events) {
     const isHeld = others.some(({ records }) => {
       const held = records.get(keyText(record));
-      return held !== undefined && leqFields(record.kind, record.fields, held.fields);
+      return held !== undefined && leqFields(SCHEMA, record.kind, record.fields, held.fields);
     });
     if (!isHeld) events.set(dot, { record, mustLast: false });
   }

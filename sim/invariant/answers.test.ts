@@ -1,9 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
-import type { Command, WebRequest } from '../../core/contract/input.ts';
+import type { WebRequest } from '../../core/contract/input.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import type { JsonObject } from '../../core/lib/json.ts';
+import type { Command } from '../../core/modules.ts';
 import { type Bend, noteRequest } from '../actor/exchange-facts.ts';
 import { EPOCH_MS } from '../lib/clock.ts';
 import { History, record, refusal, response } from '../testing/history.ts';

@@ -1,6 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { advance, EMPTY_DIGEST, keyedHash, sumText } from '../../core/crdt/digest.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
 import { History, record, status } from '../testing/history.ts';
 import { convergence } from './convergence.ts';
@@ -11,7 +12,7 @@ const RECORD = status('certificate/a', 'valid');
 /** The facts of a disk that holds exactly these records. */
 function digestFacts(records: readonly (typeof RECORD)[]): { readonly [name: string]: string } {
   const steps = records.map((after) => ({ before: undefined, after }));
-  const { sums } = advance(EMPTY_DIGEST, HASH, steps);
+  const { sums } = advance(SCHEMA, EMPTY_DIGEST, HASH, steps);
   return Object.fromEntries([...sums].map(([day, sum]) => [`replica/digest/${day}`, sumText(sum)]));
 }
 

@@ -8,9 +8,9 @@ import { sameJson } from '../../core/crdt/canonical.ts';
 import { advance, digestFrom, EMPTY_DIGEST } from '../../core/crdt/digest.ts';
 import { replicaFrom } from '../../core/crdt/metadata.ts';
 import type { Record } from '../../core/crdt/record.ts';
-import { isTombstone } from '../../core/crdt/schema.ts';
 import { sameVector } from '../../core/crdt/version-vector.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { mayBeSwept, trueMs } from '../check/content.ts';
 import { recordText, storyOf, vectorOfDisk } from '../check/explanation.ts';
@@ -62,7 +62,7 @@ function isApart(a: NodeView, b: NodeView, nowUs: number): boolean {
     const other = by.disk.get(record.kind, record.id);
     return (
       other === record ||
-      isTombstone(record) ||
+      SCHEMA.isTombstone(record) ||
       (other === undefined ? mayBeSwept(record, nowUs) : sameJson(record.fields, other.fields))
     );
   };
@@ -101,8 +101,10 @@ function oneWay(
   for (const record of from.disk.records()) {
     const other = to.disk.get(record.kind, record.id);
     if (other === record) continue;
-    if (other === undefined && (isTombstone(record) || mayBeSwept(record, world.nowUs))) continue;
-    if (world.options.liars > 0 && other && isTombstone(record) && isTombstone(other)) continue;
+    if (other === undefined && (SCHEMA.isTombstone(record) || mayBeSwept(record, world.nowUs)))
+      continue;
+    if (world.options.liars > 0 && other && SCHEMA.isTombstone(record) && SCHEMA.isTombstone(other))
+      continue;
     if (other === undefined || !sameJson(record.fields, other.fields)) return [record, other];
   }
   return undefined;
@@ -110,12 +112,12 @@ function oneWay(
 
 /** Whether the stored digest is that of the contents, over what has not expired. */
 function misdigested(world: WorldView, { index, disk }: NodeView): Finding | undefined {
-  const replica = replicaFrom(disk.metadata, '');
+  const replica = replicaFrom(SCHEMA, disk.metadata, '');
   if (replica === undefined || !('origin' in replica)) return undefined;
   const day = Math.max(Math.floor(trueMs(world.nowUs) / DAY_MS) + 1, replica.digest.horizonDay);
   const steps = [...disk.records()].map((after) => ({ before: undefined, after }));
   const empty = { ...EMPTY_DIGEST, horizonDay: replica.digest.horizonDay };
-  const real = digestFrom(advance(empty, world.hash, steps), day);
+  const real = digestFrom(advance(SCHEMA, empty, world.hash, steps), day);
   const kept = digestFrom(replica.digest, day);
   if (real === kept) return undefined;
   const story = [`n${index} keeps the digest ${kept}, but its contents have ${real}`];

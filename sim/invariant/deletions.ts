@@ -3,7 +3,7 @@
 // Cannot see: the early removal of other kinds (durability.ts).
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
-import { isDeletable, isTombstone } from '../../core/crdt/schema.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { recordText, storyOf } from '../check/explanation.ts';
 
@@ -17,7 +17,7 @@ export function deletions(): Checker {
     watches: ['durable', 'disk'],
     observe: (observation, world) => {
       if (observation.kind === 'disk') {
-        const rows = [...observation.disk.records()].filter(({ kind }) => isDeletable(kind));
+        const rows = [...observation.disk.records()].filter(({ kind }) => SCHEMA.isDeletable(kind));
         held[observation.node] = new Map(rows.map((row) => [keyText(row), row]));
       }
       if (observation.kind !== 'durable') return undefined;
@@ -26,8 +26,8 @@ export function deletions(): Checker {
       let finding: Finding | undefined;
       for (const { records, forget } of changes) {
         for (const record of records) {
-          if (isDeletable(record.kind)) own.set(keyText(record), record);
-          if (isTombstone(record)) deleted.add(keyText(record));
+          if (SCHEMA.isDeletable(record.kind)) own.set(keyText(record), record);
+          if (SCHEMA.isTombstone(record)) deleted.add(keyText(record));
         }
         for (const key of forget.map(keyText)) {
           const record = own.get(key);

@@ -4,7 +4,7 @@
 // which may let him in. Excuses: nothing but a disk that somebody exchanged.
 
 import type { Record } from '../../core/crdt/record.ts';
-import { isTombstone } from '../../core/crdt/schema.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import { storedStatus } from '../../core/object/records.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
@@ -76,5 +76,5 @@ function endIn({ kind, id, fields }: Record): readonly (readonly [string, number
 
 function isGone(record: Record): boolean {
   if (record.kind !== 'operator') return false;
-  return isTombstone(record) || storedStatus(record, 'status') === 'disabled';
+  return SCHEMA.isTombstone(record) || storedStatus(record, 'status') === 'disabled';
 }

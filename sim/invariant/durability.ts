@@ -5,7 +5,7 @@
 // Excuses: what was on no other disk when a disk was exchanged; what has expired and been swept.
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
-import { isDeletable, isTombstone } from '../../core/crdt/schema.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { lowered, mayBeSwept } from '../check/content.ts';
 import { recordText, storyOf } from '../check/explanation.ts';
@@ -70,7 +70,7 @@ function goneEarly(
   node: number,
   record: Record | undefined,
 ): Finding | undefined {
-  if (record === undefined || isDeletable(record.kind)) return undefined;
+  if (record === undefined || SCHEMA.isDeletable(record.kind)) return undefined;
   if (mayBeSwept(record, world.nowUs)) return undefined;
   const end = `n${node} removes ${recordText(record)} before its time`;
   return { promise: PROMISE, nodes: [node], story: storyOf(world, record.id, end) };
@@ -109,7 +109,8 @@ function lostAtEnd(world: WorldView, rows: readonly Map<string, Record>[]): read
         // A node that swept earlier than others is not behind.
         if (index !== origin && mayBeSwept(record, world.nowUs)) continue;
         // Nor is one that let a record go before it heard who had deleted it.
-        if (index !== origin && isTombstone(record) && !disk.get(record.kind, record.id)) continue;
+        if (index !== origin && SCHEMA.isTombstone(record) && !disk.get(record.kind, record.id))
+          continue;
         const finding = lossOf(world, index, record, disk);
         if (finding !== undefined) findings.push(finding);
         if (findings.length >= MAX_FINDINGS) return findings;

@@ -9,9 +9,9 @@
 import { type Effect, goesAhead, type WebResponse } from '../../core/contract/effect.ts';
 import { entryFromText } from '../../core/crdt/manifest.ts';
 import { keyText, type Record } from '../../core/crdt/record.ts';
-import { isTombstone } from '../../core/crdt/schema.ts';
 import { meantBy, wantsInFull } from '../../core/gossip/vector-codec.ts';
 import type { Json } from '../../core/lib/json.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import { bodyOf, headerOf, idOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { lowered } from '../check/content.ts';
@@ -236,8 +236,8 @@ function pageAhead(page: Json, seen: Seen): Ahead | undefined {
 /** A tombstone whose row was lost is still durable in the manifest. */
 function lostTombstone({ metadata }: DiskView, key: string): Record | undefined {
   const text = metadata.get(`manifest/${key}`);
-  const entry = text === undefined ? undefined : entryFromText(key, text);
-  return entry && isTombstone(entry) ? entry : undefined;
+  const entry = text === undefined ? undefined : entryFromText(SCHEMA, key, text);
+  return entry && SCHEMA.isTombstone(entry) ? entry : undefined;
 }
 
 /** Mostly a node says what it said before, and its disk is what it was. */

@@ -1,8 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { WebResponse } from '../../core/contract/effect.ts';
-import type { Input } from '../../core/contract/input.ts';
 import { LIMITS } from '../../core/contract/limits.ts';
+import type { Input } from '../../core/modules.ts';
 import { noteRequest } from '../actor/exchange-facts.ts';
 import { History, refusal, status } from '../testing/history.ts';
 import { lastWords } from './last-words.ts';

@@ -1,10 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Input } from '../../core/contract/input.ts';
 import { recordToJson } from '../../core/crdt/delta.ts';
 import type { Lease } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
+import type { Input } from '../../core/modules.ts';
 import { History, response } from '../testing/history.ts';
 import { leases } from './leases.ts';
 

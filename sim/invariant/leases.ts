@@ -10,12 +10,12 @@
 // up, so that nobody can hold it; a lease in this node's name that it received from a peer.
 
 import type { Effect } from '../../core/contract/effect.ts';
-import type { Input } from '../../core/contract/input.ts';
-import { stateOf } from '../../core/crdt/columns.ts';
 import { LATTICES, type Lease } from '../../core/crdt/lattice.ts';
 import { keyText, type Record } from '../../core/crdt/record.ts';
-import { ownerOf } from '../../core/lease/leases.ts';
+import { leaseOf } from '../../core/lease/leases.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
+import type { Input } from '../../core/modules.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CommandAnswers, type Told } from '../check/command-answers.ts';
@@ -142,7 +142,7 @@ function leasesIn(input: Input, owner: string): readonly string[] {
   if (!Array.isArray(records)) return [];
   return (records as readonly Json[]).flatMap((record) => {
     const [kind, id, , , fields] = Array.isArray(record) ? (record as readonly Json[]) : [];
-    const lease = isJsonObject(fields) ? ownerOf({ fields }) : undefined;
+    const lease = isJsonObject(fields) ? leaseOf({ fields }) : undefined;
     if (lease?.node !== owner) return [];
     return [versionText(keyText({ kind: String(kind), id: String(id) }), lease)];
   });
@@ -193,7 +193,7 @@ function believed(
 /** Who works on a record, while there is work; or who does what one node does for all. */
 function leaseOn(record: Record): Lease | undefined {
   if (keyText(record) === DUTY) return record.fields['claim'] as unknown as Lease;
-  return stateOf(record) === 'processing' ? ownerOf(record) : undefined;
+  return SCHEMA.stateOf(record) === 'processing' ? leaseOf(record) : undefined;
 }
 
 /** A node that takes itself for the one on duty, although it knows that another one is. */

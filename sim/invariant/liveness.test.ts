@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Input } from '../../core/contract/input.ts';
+import type { Input } from '../../core/modules.ts';
 import { History, response } from '../testing/history.ts';
 import { liveness } from './liveness.ts';
 

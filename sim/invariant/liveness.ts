@@ -4,7 +4,7 @@
 // Cannot see: flows of clients and vectors of nodes; the run asks clients and convergence.ts.
 
 import type { Effect } from '../../core/contract/effect.ts';
-import type { Input } from '../../core/contract/input.ts';
+import type { Input } from '../../core/modules.ts';
 import type { Checker } from '../check/checker.ts';
 import { timeText } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';

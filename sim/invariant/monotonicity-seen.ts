@@ -6,10 +6,11 @@
 // somebody exchanged; parts of a status that follow from clocks; where a member lies, records of
 // kinds that can be deleted.
 
-import type { CaCommand, WebRequest } from '../../core/contract/input.ts';
+import type { WebRequest } from '../../core/contract/input.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
 import { bodyOf, factsOf } from '../actor/exchange-facts.ts';
+import type { CaCommand } from '../actor/operator-acts.ts';
 import { idOf, isAct } from '../actor/operator-acts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CommandAnswers, type Told } from '../check/command-answers.ts';

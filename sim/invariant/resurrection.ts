@@ -4,7 +4,7 @@
 // ahead, which is right to come back.
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
-import { isDeletable, isTombstone } from '../../core/crdt/schema.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { mayBeSwept } from '../check/content.ts';
 import { recordText, storyOf } from '../check/explanation.ts';
@@ -30,7 +30,7 @@ export function resurrection(): Checker {
           if (back !== undefined) finding ??= cameBack(world, node, back);
         }
         for (const record of records) {
-          if (!isTombstone(record)) continue;
+          if (!SCHEMA.isTombstone(record)) continue;
           deleted.add(keyText(record));
           own.add(keyText(record));
         }
@@ -48,8 +48,8 @@ function isBack(
   nowUs: number,
 ): boolean {
   const key = keyText(record);
-  if (!gone.has(key) || isTombstone(record)) return false;
-  return isDeletable(record.kind) ? deleted.has(key) : mayBeSwept(record, nowUs);
+  if (!gone.has(key) || SCHEMA.isTombstone(record)) return false;
+  return SCHEMA.isDeletable(record.kind) ? deleted.has(key) : mayBeSwept(record, nowUs);
 }
 
 function cameBack(world: WorldView, node: number, record: Record): Finding {

@@ -5,7 +5,7 @@
 // records that a disk has lost.
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
-import { isDeletable } from '../../core/crdt/schema.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { lowered, mayBeSwept } from '../check/content.ts';
 import { recordText, storyOf, timeText, vectorOfDisk } from '../check/explanation.ts';
@@ -72,7 +72,8 @@ function uncovered(
     if (event === undefined) continue;
     const held = disk.get(event.kind, event.id);
     if (held === event) continue;
-    if (held === undefined && (isDeletable(event.kind) || mayBeSwept(event, world.nowUs))) continue;
+    if (held === undefined && (SCHEMA.isDeletable(event.kind) || mayBeSwept(event, world.nowUs)))
+      continue;
     if (held !== undefined && lowered(event.kind, event.fields, held.fields) === undefined)
       continue;
     const has = held === undefined ? 'it has nothing of it' : `it has ${recordText(held)}`;

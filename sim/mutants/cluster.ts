@@ -2,14 +2,16 @@
 // asking before a refusal, and letting go of what is old.
 // Invariant and never here: see mutant.ts.
 
+import { signedOf } from '../../core/acme/routes.ts';
+import { progressOf } from '../../core/cluster/forwarding.ts';
 import type { EffectOf, Relayed } from '../../core/contract/effect.ts';
-import type { Loaded } from '../../core/contract/input.ts';
 import { LIMITS } from '../../core/contract/limits.ts';
 import { Barrier } from '../../core/gossip/barrier.ts';
 import { ClockVotes } from '../../core/gossip/expiry-clock.ts';
-import { Gossip } from '../../core/gossip/gossip.ts';
+import { Peers } from '../../core/gossip/peers.ts';
 import { Leases } from '../../core/lease/leases.ts';
 import type { Json } from '../../core/lib/json.ts';
+import type { Loaded } from '../../core/runtime/contract.ts';
 import { Transaction } from '../../core/runtime/transaction.ts';
 import { NonceBook } from '../../core/web/nonce.ts';
 import {
@@ -174,7 +176,14 @@ export const CLUSTER: readonly Mutant[] = [
     seeds: 24,
     options: { ...ANYWHERE, ownershipTtlSecs: 7, serverFailPpm: 950_000 },
     build: AS_IT_IS,
-    patches: [patch(Leases, 'isHeld', () => () => true)],
+    patches: [
+      patch(Leases, 'stateOf', (real) => {
+        return function (this: Leases, record, monoMs) {
+          const state = real.call(this, record, monoMs);
+          return state === 'foreign' ? 'seized' : state === 'overdue' ? 'held' : state;
+        };
+      }),
+    ],
   },
   {
     name: 'what expires goes by one clock',
@@ -234,18 +243,16 @@ export const CLUSTER: readonly Mutant[] = [
 ];
 
 function wavesOfNobody(): readonly Patch[] {
-  const key = { kind: 'catch-up', id: 'nobody' };
   const entered = new WeakSet<Barrier>();
   return [
     patch(Barrier, 'enter', () => {
       return function (this: Barrier) {
         entered.add(this);
-        return key;
       };
     }),
     patch(Barrier, 'takeEnded', () => {
       return function (this: Barrier) {
-        return entered.delete(this) ? { key, asked: 'all', late: [] } : undefined;
+        return entered.delete(this) ? { key: this.nextKey, asked: 'all', late: [] } : undefined;
       };
     }),
   ];
@@ -255,8 +262,8 @@ function wavesOfNobody(): readonly Patch[] {
 function speaksForTheMaker(): () => void {
   return patch(Transaction, 'syncBarrier', (real) => {
     return function (this: Transaction, before, circle) {
-      if (!Object.hasOwn(this.memory.note ?? {}, 'key')) return real.call(this, before, circle);
-      this.memory.journey &&= { isInstead: false };
+      if (signedOf(this.memory).request === undefined) return real.call(this, before, circle);
+      progressOf(this.memory).forwarding &&= { isInstead: false };
       return real.call(this, before);
     };
   })();
@@ -266,8 +273,8 @@ function speaksForTheMaker(): () => void {
 function spendingOnlyHere(): readonly Patch[] {
   let isForMaker = false;
   return [
-    patch(Gossip, 'takesRequests', (real) => {
-      return function (this: Gossip, peer) {
+    patch(Peers, 'isAvailable', (real) => {
+      return function (this: Peers, peer) {
         isForMaker = real.call(this, peer);
         return isForMaker;
       };

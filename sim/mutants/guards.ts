@@ -2,10 +2,11 @@
 // Invariant and never here: see mutant.ts.
 
 import { DeltaMerge } from '../../core/crdt/delta-merge.ts';
-import { isTombstone } from '../../core/crdt/schema.ts';
+import type { Draft } from '../../core/crdt/record.ts';
 import { Conflicts } from '../../core/gossip/conflicts.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { type Draft, Transaction } from '../../core/runtime/transaction.ts';
+import { SCHEMA } from '../../core/modules.ts';
+import { Transaction } from '../../core/runtime/transaction.ts';
 import {
   AS_IT_IS,
   type Members,
@@ -105,7 +106,7 @@ export const GUARDS: readonly Mutant[] = [
     seeds: 10,
     options: { operatorsPerHour: 1200 },
     build: onRecord((record, input) => {
-      return isTombstone(record) && pageIn(input) !== undefined ? undefined : record;
+      return SCHEMA.isTombstone(record) && pageIn(input) !== undefined ? undefined : record;
     }),
   },
   {

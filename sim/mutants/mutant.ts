@@ -5,11 +5,11 @@
 // Never here: any particular defect.
 
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
-import type { Input } from '../../core/contract/input.ts';
 import type { Primitives } from '../../core/contract/primitives.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Now } from '../../core/lib/time.ts';
+import type { Input } from '../../core/modules.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
 import type { Options } from '../plan/options.ts';
 import { createNode } from '../world/build.ts';

@@ -2,8 +2,8 @@
 // how a member is written. One table serves reading, writing and the README's legend.
 // Invariant: reading what was written gives the same decision.
 
-import { KINDS } from '../../core/crdt/schema.ts';
 import type { Json } from '../../core/lib/json.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import type { Decision } from '../plan/plan.ts';
 import {
   CLIENT,
@@ -78,7 +78,11 @@ export const VERBS: Table = {
   empty: { node: ON, downUs: DOWN },
   damage: {
     node: ON,
-    loses: { called: 'loses', notation: oneOf(['internal', 'any', ...KINDS]), default: 'internal' },
+    loses: {
+      called: 'loses',
+      notation: oneOf(['internal', 'any', ...SCHEMA.kinds.map(({ name }) => name)]),
+      default: 'internal',
+    },
     pick: { called: 'pick', notation: COUNT, default: 0 },
     downUs: DOWN,
   },

@@ -3,9 +3,10 @@
 // told.
 
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
-import type { Input, WebRequest } from '../../core/contract/input.ts';
+import type { WebRequest } from '../../core/contract/input.ts';
 import { keyedHash } from '../../core/crdt/digest.ts';
 import type { Record, RecordKey } from '../../core/crdt/record.ts';
+import type { Input } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { EPOCH_MS } from '../lib/clock.ts';
 import { cheapCrypto } from '../lib/crypto.ts';

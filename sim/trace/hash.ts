@@ -2,13 +2,14 @@
 // seed, without making text of it.
 // Invariant: total over the kinds, so a new kind cannot be forgotten.
 
+import { statusOf } from '../../core/contract/admin-response.ts';
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
-import type { Input } from '../../core/contract/input.ts';
 import type { IssueAnswer } from '../../core/contract/issuance.ts';
 import { labelOf } from '../../core/contract/labels.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { unreachable } from '../../core/lib/assert.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
+import type { Input } from '../../core/modules.ts';
 import { RunningHash } from '../lib/hash.ts';
 import type { Content } from '../world/message.ts';
 import type { Changes, Observation, Reply } from '../world/observation.ts';
@@ -119,12 +120,6 @@ function foldInput(hash: RunningHash, input: Input): void {
       hash.number(input.number);
       hash.bytes(input.der);
       return;
-    case 'job':
-      hash.text(input.job);
-      return;
-    case 'lease-expired':
-      hash.text(input.record.id);
-      return;
     case 'sync-request':
       hash.text(input.from);
       hash.number(input.exchange);
@@ -181,6 +176,10 @@ function foldEffect(hash: RunningHash, effect: Effect): void {
     case 'respond':
       hash.number(effect.request);
       hash.number(effect.response.status);
+      return;
+    case 'result':
+      hash.number(effect.request);
+      hash.number(statusOf(effect.result));
       return;
     case 'load':
       for (const key of effect.keys) hash.text(key.id);

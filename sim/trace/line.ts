@@ -2,12 +2,13 @@
 // kind, what, details. What is too long is cut and ends in `…`.
 // Invariant: equal observations give equal lines, and nothing in a line depends on the host.
 
+import { statusOf } from '../../core/contract/admin-response.ts';
 import type { Effect } from '../../core/contract/effect.ts';
-import type { Command, Input } from '../../core/contract/input.ts';
 import { labelOf } from '../../core/contract/labels.ts';
 import { unreachable } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { counted } from '../../core/lib/time.ts';
+import type { Command, Input } from '../../core/modules.ts';
 import { idOf } from '../actor/operator-acts.ts';
 import { endpointName } from '../plan/plan.ts';
 import { describeDecision } from '../plan/text.ts';
@@ -161,7 +162,6 @@ function inputText(input: Input): string {
     case 'sync-response':
       return `${labelOf(input.kind)} by ${input.from}`;
     case 'unreachable':
-    case 'call':
       return `${input.kind} ${input.peer}`;
     case 'handshake':
       return `introduced ${input.descriptor.node}`;
@@ -183,10 +183,6 @@ function inputText(input: Input): string {
       return `log-signed ${input.order.size}`;
     case 'command':
       return `administer ${commandText(input.command)}`;
-    case 'job':
-      return `chore ${input.job}`;
-    case 'lease-expired':
-      return `lapse of ${input.record.kind} ${input.record.id}`;
     case 'boot':
     case 'tick':
     case 'configure':
@@ -202,6 +198,8 @@ function effectText(effect: Effect): string {
       return `persist ${changesText([effect])}`;
     case 'respond':
       return `respond ${effect.request} ${effect.response.status}`;
+    case 'result':
+      return `respond ${effect.request} ${statusOf(effect.result)}`;
     case 'load':
       return `load ${effect.load}`;
     case 'validate':

@@ -8,6 +8,7 @@ import { first } from '../../core/crdt/lattice.ts';
 import { changedMetadata } from '../../core/crdt/metadata.ts';
 import { type Change, emptyReplica, write } from '../../core/crdt/replica.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import { EPOCH_MS } from '../lib/clock.ts';
 import type { SimCrypto } from '../lib/crypto.ts';
 import type { Disk } from './disk.ts';
@@ -33,6 +34,6 @@ export function fillArchive(
     const made = first(STAMP, { ...about, account: 'server', ...certificate });
     return { kind: 'certificate', id, before: undefined, fields: { made, status: 'valid' } };
   });
-  const { state, put } = write(emptyReplica(ORIGIN, ORIGIN), hash, changes);
+  const { state, put } = write(emptyReplica(SCHEMA, ORIGIN, ORIGIN), hash, changes);
   disk.apply({ records: put, forget: [], metadata: changedMetadata(undefined, state) });
 }

@@ -9,6 +9,7 @@ import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
 import { issuerOf } from '../../core/gossip/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import { Node } from '../../core/node.ts';
 import type { SimCrypto } from '../lib/crypto.ts';
 import { stream } from '../lib/prng.ts';
@@ -159,12 +160,12 @@ export function mayCall(own: number, other: number, options: Options): boolean {
 /** What the disk knows of the replica; a fresh database gets an origin never used before. */
 function replicaAtStart({ disk, id, index, boot }: Machine): ReplicaState {
   const name = `${id}-${index}-${boot}`;
-  const known = replicaFrom(disk.metadata, name);
+  const known = replicaFrom(SCHEMA, disk.metadata, name);
   if (known !== undefined) {
     assert('origin' in known, `the facts of ${id} cannot be read`);
     return known;
   }
-  const fresh = emptyReplica(`${id}.${boot * INCARNATIONS}`, name);
+  const fresh = emptyReplica(SCHEMA, `${id}.${boot * INCARNATIONS}`, name);
   disk.apply({ records: [], forget: [], metadata: changedMetadata(undefined, fresh) });
   return fresh;
 }

@@ -3,10 +3,12 @@
 // Invariant: a disk changes in `apply` only; records are shared, never copied, never changed.
 // Never here: time, failures (storage.ts), what records mean.
 
-import type { Effect, RangeQuery } from '../../core/contract/effect.ts';
-import type { Loaded } from '../../core/contract/input.ts';
-import { columnsOf, meets, type Selection } from '../../core/crdt/columns.ts';
+import type { Effect } from '../../core/contract/effect.ts';
+import type { RangeQuery } from '../../core/crdt/columns.ts';
+import { meets, type Selection } from '../../core/crdt/columns.ts';
 import { isLocal, keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
+import { SCHEMA } from '../../core/modules.ts';
+import type { Loaded } from '../../core/runtime/contract.ts';
 import { DotIndex } from './dot-index.ts';
 import type { Changes, DiskView } from './observation.ts';
 
@@ -73,7 +75,8 @@ export class Disk implements DiskView {
     const found: Record[] = [];
     for (const record of this.#candidates(selection)) {
       if (afterId !== undefined && record.id <= afterId) continue;
-      if (meets(record, selection)) found.push(record);
+      if (record.kind === selection.kind && meets(SCHEMA.columnsOf(record), selection))
+        found.push(record);
     }
     return found.sort(byId).slice(0, limit);
   }
@@ -169,7 +172,7 @@ export function damaged({ rows, metadata }: DiskImage, pick: number, loses: stri
 }
 
 function entriesOf(record: Record): readonly string[] {
-  const columns = columnsOf(record);
+  const columns = SCHEMA.columnsOf(record);
   const keys = [record.kind];
   for (const column of INDEXED) {
     const value = columns[column];

@@ -2,8 +2,9 @@
 // Invariant: messages are plain data, and `id` numbers every message of a run.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
-import type { Command, WebRequest } from '../../core/contract/input.ts';
+import type { WebRequest } from '../../core/contract/input.ts';
 import type { Json } from '../../core/lib/json.ts';
+import type { Command } from '../../core/modules.ts';
 import type { Hello } from '../../core/runtime/admission.ts';
 import type { Endpoint } from '../plan/plan.ts';
 

@@ -9,11 +9,12 @@
 // disk in), sent / delivered / dropped (a message), call / reply (a request as its client sees it),
 // fault (a decision takes effect, or ends), phase, mark (a situation worth reaching), note.
 
-import type { Effect, RangeQuery, WebResponse } from '../../core/contract/effect.ts';
-import type { Input, WebRequest } from '../../core/contract/input.ts';
-import type { Selection } from '../../core/crdt/columns.ts';
+import type { Effect, WebResponse } from '../../core/contract/effect.ts';
+import type { WebRequest } from '../../core/contract/input.ts';
+import type { RangeQuery, Selection } from '../../core/crdt/columns.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import type { Now } from '../../core/lib/time.ts';
+import type { Input } from '../../core/modules.ts';
 import type { Changes } from '../../core/runtime/commit-log.ts';
 import type { Boundary } from '../../core/runtime/executor.ts';
 import type { Decision } from '../plan/plan.ts';

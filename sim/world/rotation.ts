@@ -7,6 +7,7 @@
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { Answered, Host } from '../../core/host/host.ts';
 import type { Now } from '../../core/lib/time.ts';
+import type { Result } from '../../core/runtime/result.ts';
 import { refusal } from '../../core/runtime/result.ts';
 import type { NodeKeys } from './node-keys.ts';
 
@@ -28,7 +29,7 @@ export class Rotation {
   readonly #store: StoreKeys;
   #count = 0;
   /** Set while a rotation is in progress. */
-  #answered: Answered | undefined;
+  #answered: Answered<Result> | undefined;
 
   constructor(machine: KeyHolder, host: Host, prefix: string, store: StoreKeys) {
     this.#machine = machine;
@@ -46,7 +47,7 @@ export class Rotation {
     }
     this.#answered = answered;
     this.#host.command({ kind: 'may-rotate', isOutdated: afterMs > 0 }, (allowed) => {
-      if (allowed?.status === 200) this.#renew(afterMs);
+      if (allowed?.ok) this.#renew(afterMs);
       else this.#end(allowed);
     });
   }
@@ -69,7 +70,7 @@ export class Rotation {
     });
   }
 
-  readonly #end: Answered = (response) => {
+  readonly #end: Answered<Result> = (response) => {
     const answered = this.#answered;
     this.#answered = undefined;
     answered?.(response);

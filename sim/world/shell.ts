@@ -1,15 +1,18 @@
 // One process on a simulated machine: the product's host (core/host) with simulated ports.
 // Invariant: once the process has ended, none of its timers or callbacks runs.
 
+import { responseOf } from '../../core/contract/admin-response.ts';
 import type { Effect } from '../../core/contract/effect.ts';
-import type { Input } from '../../core/contract/input.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
+import type { Answered } from '../../core/host/host.ts';
 import { Host, waitsForDisk } from '../../core/host/host.ts';
 import type { HostPorts } from '../../core/host/ports.ts';
 import type { Now } from '../../core/lib/time.ts';
+import type { Input } from '../../core/modules.ts';
 import type { Changes } from '../../core/runtime/commit-log.ts';
 import type { StartTimer } from '../../core/runtime/exchanges.ts';
 import type { Boundary, StateMachine } from '../../core/runtime/executor.ts';
+import type { Result } from '../../core/runtime/result.ts';
 import { MS, type NodeClock } from '../lib/clock.ts';
 import { Alarm } from './alarm.ts';
 import { Connections } from './connections.ts';
@@ -38,6 +41,9 @@ export interface Platform extends Hardware {
   failed(error: unknown, occasion: string): void;
 }
 
+/** Checkers match an effect in a step with the same object when it becomes visible. */
+const RESPONSES = new WeakMap<Effect, Effect>();
+
 export class Process {
   readonly host: Host;
   readonly alarm: Alarm;
@@ -56,7 +62,14 @@ export class Process {
     const step = (now: Now, input: Input): readonly Effect[] => {
       this.#lastInput = input.kind;
       const effects = node.step(now, input);
-      env.observe({ kind: 'step', atUs: env.queue.nowUs, node: index, now, input, effects });
+      env.observe({
+        kind: 'step',
+        atUs: env.queue.nowUs,
+        node: index,
+        now,
+        input,
+        effects: effects.map(asSeen),
+      });
       return effects;
     };
     this.#env = env;
@@ -124,9 +137,10 @@ export class Process {
     }
     const { call } = content;
     const respond = this.#connections.responder(from, call);
+    const report: Answered<Result> = (result) => respond(result && responseOf(result));
     if (content.kind === 'request') this.#connections.accept(content.web, respond, { call });
-    else if (content.kind === 'command') this.host.command(content.command, respond);
-    else if (content.kind === 'rotate') this.#rotation.run(respond);
+    else if (content.kind === 'command') this.host.command(content.command, report);
+    else if (content.kind === 'rotate') this.#rotation.run(report);
     else if (content.kind === 'hangup') this.#connections.hangUp(call);
   }
 
@@ -176,7 +190,12 @@ export class Process {
         boundary: (boundary) => machine.reached(boundary),
         performing: (effect) => {
           if (!isOutput(effect)) return;
-          env.observe({ kind: 'visible', atUs: env.queue.nowUs, node: index, effect });
+          env.observe({
+            kind: 'visible',
+            atUs: env.queue.nowUs,
+            node: index,
+            effect: asSeen(effect),
+          });
         },
       },
     };
@@ -208,3 +227,14 @@ function isOutput(effect: Effect): boolean {
 }
 
 const INTERNAL: ReadonlySet<Effect['kind']> = new Set(['load', 'issue', 'wake', 'mark'] as const);
+
+/** Checkers judge the result of a command as the operator sees it: as an admin API response. */
+function asSeen(effect: Effect): Effect {
+  if (effect.kind !== 'result') return effect;
+  let seen = RESPONSES.get(effect);
+  if (seen === undefined) {
+    seen = { kind: 'respond', request: effect.request, response: responseOf(effect.result) };
+    RESPONSES.set(effect, seen);
+  }
+  return seen;
+}

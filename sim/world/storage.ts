@@ -3,8 +3,8 @@
 // Invariant: a crash loses exactly the commits that are still queued.
 
 import type { EffectOf } from '../../core/contract/effect.ts';
-import type { Loaded } from '../../core/contract/input.ts';
 import type { Changes } from '../../core/runtime/commit-log.ts';
+import type { Loaded } from '../../core/runtime/contract.ts';
 import { stream } from '../lib/prng.ts';
 import type { Disk } from './disk.ts';
 import type { Environment } from './environment.ts';

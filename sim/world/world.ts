@@ -2,11 +2,12 @@
 // Invariant: the only ways to make something happen are these; all of them are deterministic.
 // Never here: how the world does it (sim/run.ts and the files it composes).
 
-import type { Command, WebRequest } from '../../core/contract/input.ts';
+import type { WebRequest } from '../../core/contract/input.ts';
 import type { Policy } from '../../core/contract/policy.ts';
 import type { ValidationRequest, ValidationResult } from '../../core/contract/validation.ts';
 import type { KeyedHash } from '../../core/crdt/digest.ts';
 import type { Now } from '../../core/lib/time.ts';
+import type { Command } from '../../core/modules.ts';
 import type { SimCrypto } from '../lib/crypto.ts';
 import type { Draws } from '../lib/prng.ts';
 import type { Timer } from '../lib/queue.ts';

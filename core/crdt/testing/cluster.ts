@@ -5,6 +5,7 @@
 import * as assert from 'uvu/assert';
 import type { Json } from '../../lib/json.ts';
 import { DAY_MS } from '../../lib/time.ts';
+import { SCHEMA } from '../../modules.ts';
 import { compareText, sameJson } from '../canonical.ts';
 import {
   decodeDelta,
@@ -13,11 +14,11 @@ import {
   encodeRequest,
   type SyncRequest,
 } from '../delta.ts';
-import { compare, type Fields } from '../merge.ts';
+import { compare } from '../merge.ts';
 import { changedMetadata, replicaFrom } from '../metadata.ts';
 import { adoptOrphans } from '../orphans.ts';
 import { receive, syncRequest } from '../receive.ts';
-import { keyText, type Record } from '../record.ts';
+import { type Fields, keyText, type Record } from '../record.ts';
 import {
   type Change,
   compareDay,
@@ -32,7 +33,6 @@ import {
   vectorOf,
   write,
 } from '../replica.ts';
-import { expiresMsOf, isDeletable, isTombstone } from '../schema.ts';
 import { beginScrub, scrub } from '../scrub.ts';
 import { serve } from '../serve.ts';
 import { covers, dotText, type VersionVector } from '../version-vector.ts';
@@ -69,7 +69,7 @@ export class Cluster {
 
   constructor(size: number) {
     this.nodes = Array.from({ length: size }, (_, i) => {
-      const state = emptyReplica(`n${i}.i0`, `boot${i}`);
+      const state = emptyReplica(SCHEMA, `n${i}.i0`, `boot${i}`);
       const facts = new Map<string, string>();
       for (const [name, value] of changedMetadata(undefined, state)) facts.set(name, value!);
       return {
@@ -105,7 +105,7 @@ export class Cluster {
         ),
       deletables: (after, limit) =>
         all
-          .filter(({ kind }) => isDeletable(kind))
+          .filter(({ kind }) => SCHEMA.isDeletable(kind))
           .sort((a, b) => compareText(a.kind, b.kind) || compareText(a.id, b.id))
           .filter(
             ({ kind, id }) =>
@@ -122,7 +122,7 @@ export class Cluster {
       const event = this.history.get(dot);
       assert.ok(event === undefined || sameJson(event.fields, record.fields), `${dot} used twice`);
       this.history.set(dot, record);
-      if (isTombstone(record)) this.deleted.add(keyText(record));
+      if (SCHEMA.isTombstone(record)) this.deleted.add(keyText(record));
       node.records.set(keyText(record), record);
     }
     for (const key of outcome.remove) node.records.delete(keyText(key));
@@ -180,7 +180,7 @@ export class Cluster {
       );
       return;
     }
-    const page = decodeDelta(JSON.parse(JSON.stringify(message.page)));
+    const page = decodeDelta(SCHEMA, JSON.parse(JSON.stringify(message.page)));
     assert.ok(page !== undefined, 'an honest page is readable');
     const peer = `n${message.from}`;
     let receipt = receive(node.state, this.view(node), HASH, peer, page, this.nowMs - DAY_MS);
@@ -219,7 +219,7 @@ export class Cluster {
   /** A restart from what is durable. */
   restart(node: Node, isSure: boolean): void {
     const boot = `reboot${this.unique()}`;
-    const state = replicaFrom(node.facts, boot) as ReplicaState;
+    const state = replicaFrom(SCHEMA, node.facts, boot) as ReplicaState;
     node.known.clear();
     node.state = state;
     this.keep(node, beginScrub(state));
@@ -230,19 +230,19 @@ export class Cluster {
   check(node: Node): void {
     const vector = vectorOf(node.state);
     for (const record of node.records.values()) {
-      const expiresMs = expiresMsOf(record) ?? Infinity;
+      const expiresMs = SCHEMA.expiresMsOf(record) ?? Infinity;
       assert.ok(expiresMs >= expiryWatermarkMs(node.state), `${record.id} is back`);
     }
     for (const event of this.history.values()) {
       if (!covers(vector, event.dot)) continue;
       // What has expired somewhere may have been let go with what was written to it last.
-      if ((expiresMsOf(event) ?? Infinity) < this.horizonMs) continue;
+      if ((SCHEMA.expiresMsOf(event) ?? Infinity) < this.horizonMs) continue;
       const held = node.records.get(keyText(event));
       if (held === undefined) {
         const isDeleted = this.deleted.has(keyText(event));
         assert.ok(isDeleted, `${node.name} covers ${dotText(event.dot)} and lacks it`);
-      } else if (!isTombstone(held)) {
-        const relation = compare(event.kind, event.fields, held.fields);
+      } else if (!SCHEMA.isTombstone(held)) {
+        const relation = compare(SCHEMA, event.kind, event.fields, held.fields);
         const isHeld = relation === 'equal' || relation === 'less';
         assert.ok(isHeld, `${node.name} covers ${dotText(event.dot)} and holds less`);
       }
@@ -281,7 +281,7 @@ export function purgeAt(cluster: Cluster, node: Node): void {
 export function expireAt(cluster: Cluster, node: Node): void {
   const state = expire(node.state, cluster.nowMs, DAY_MS);
   const remove = [...node.records.values()].filter((record) => {
-    return (expiresMsOf(record) ?? Infinity) < expiryWatermarkMs(state);
+    return (SCHEMA.expiresMsOf(record) ?? Infinity) < expiryWatermarkMs(state);
   });
   if (remove.length > 0) cluster.reached.add('expired');
   cluster.horizonMs = Math.max(cluster.horizonMs, expiryWatermarkMs(state));
@@ -328,7 +328,10 @@ function sketch({ state, records }: Node): string {
 export function alive(cluster: Cluster, node: Node): string[] {
   const horizon = Math.max(...cluster.nodes.map(({ state }) => compareDay(state))) * DAY_MS;
   return [...node.records.values()]
-    .filter((record) => !isTombstone(record) && (expiresMsOf(record) ?? Infinity) >= horizon)
+    .filter(
+      (record) =>
+        !SCHEMA.isTombstone(record) && (SCHEMA.expiresMsOf(record) ?? Infinity) >= horizon,
+    )
     .map((record) => `${keyText(record)} ${JSON.stringify(Object.entries(record.fields).sort())}`)
     .sort(compareText);
 }

@@ -3,8 +3,8 @@
 
 import * as fc from 'fast-check';
 import type { Json } from '../../lib/json.ts';
-import type { Fields } from '../merge.ts';
-import { SCHEMA } from '../schema.ts';
+import { SCHEMA } from '../../modules.ts';
+import type { Fields } from '../record.ts';
 
 const stamp = fc
   .tuple(fc.nat(2), fc.nat(1), fc.constantFrom('a', 'b'))

@@ -4,8 +4,8 @@
 // compile; what a key means and its bounds are said there, once.
 // Never here: defaults, parsing, anything a value could not carry.
 
-import type { LogLevel } from '../../../core/contract/event.ts';
 import type { ChallengeType } from '../../../core/contract/validation.ts';
+import type { LogLevel } from '../../../core/lib/log.ts';
 import type { LogFormat } from '../../log.ts';
 
 export const KEY_TYPES = [

@@ -5,9 +5,9 @@
 // by side. A reader that breaks is replaced, and what it was asked is asked again. The writer is not:
 // what was under way is unknown and the lock is gone, so the store stays refused. Never here: SQL.
 
-import type { Loaded } from '../../../core/contract/input.ts';
 import type { Selection } from '../../../core/crdt/columns.ts';
 import type { Record, RecordKey } from '../../../core/crdt/record.ts';
+import type { Loaded } from '../../../core/runtime/contract.ts';
 import {
   type FoundRow,
   isSatisfiable,

@@ -2,8 +2,7 @@
 // statements throughout. Rows and facts arrive and leave as flat lists, cheap to pass a thread.
 // Invariant: after a failed commit every further use throws.
 
-import type { RangeQuery } from '../../../core/contract/effect.ts';
-import type { Selection } from '../../../core/crdt/columns.ts';
+import type { RangeQuery, Selection } from '../../../core/crdt/columns.ts';
 import { type Cell, type FoundRow, ROW_CELLS, staleTerms, TERM_CELLS } from '../row.ts';
 import { type SqliteInfo, StoreError } from '../store.ts';
 import { RECORD_COLUMNS } from './conditions.ts';

@@ -4,9 +4,9 @@
 // Invariant: answers come in the order of requests.
 
 import { Worker } from 'node:worker_threads';
-import type { Loaded } from '../../../core/contract/input.ts';
 import type { Selection } from '../../../core/crdt/columns.ts';
 import type { Record, RecordKey } from '../../../core/crdt/record.ts';
+import type { Loaded } from '../../../core/runtime/contract.ts';
 import {
   type Cell,
   type FoundRow,

@@ -2,8 +2,8 @@
 // Invariant: no case knows which adapter it runs on.
 
 import * as assert from 'uvu/assert';
-import { columnsOf } from '../../../core/crdt/columns.ts';
 import type { Json } from '../../../core/lib/json.ts';
+import { SCHEMA } from '../../../core/modules.ts';
 import { MAX_FIELDS_BYTES, MAX_PAGE_RECORDS } from '../row.ts';
 import {
   batchOf,
@@ -118,7 +118,7 @@ export const RECORDS: Cases = {
     const made = { value: { account: 'ann', identifiers: names } };
     const big = sampleRecord('order', 'big', 1, { made, blob: 'é'.repeat(524_288) });
     await store.commit(batchOf([big]));
-    const { name } = columnsOf(big);
+    const { name } = SCHEMA.columnsOf(big);
     assert.ok(name !== undefined && name.length > 25_000);
     await beforeAndAfter(store, reopen, async (current) => {
       assert.equal(await current.load([big]), [big]);

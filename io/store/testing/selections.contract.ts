@@ -2,8 +2,9 @@
 // Invariant: no case knows which adapter it runs on.
 
 import * as assert from 'uvu/assert';
-import { columnsOf, type Selection } from '../../../core/crdt/columns.ts';
+import type { Selection } from '../../../core/crdt/columns.ts';
 import type { Record } from '../../../core/crdt/record.ts';
+import { SCHEMA } from '../../../core/modules.ts';
 import {
   batchOf,
   byBytes,
@@ -169,7 +170,7 @@ function everySelection(kind: string): Selection[] {
 function matching(records: readonly Record[], selection: Selection): string[] {
   const { kind, owner, name, state, expiresBeforeMs, expiresAfterMs, afterId } = selection;
   const matches = records.filter((record) => {
-    const columns = columnsOf(record);
+    const columns = SCHEMA.columnsOf(record);
     if (record.kind !== kind) return false;
     if (owner !== undefined && columns.owner !== owner) return false;
     if (name !== undefined && columns.name !== name) return false;

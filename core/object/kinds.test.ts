@@ -4,9 +4,9 @@ import { first, last } from '../crdt/lattice.ts';
 import { isLocal, type Record } from '../crdt/record.ts';
 import { deletion } from '../crdt/replica.ts';
 import type { Json } from '../lib/json.ts';
+import { SCHEMA } from '../modules.ts';
 import { Client } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
-import { faultOf } from './contents.ts';
 
 const AT = '000000000001-0000-a';
 
@@ -73,7 +73,7 @@ const NONSENSE: readonly (readonly [string, string, string, Json | undefined])[]
 
 for (const [kind, field, member, value] of NONSENSE) {
   test(`${kind}.${field} is refused when its ${member} is ${JSON.stringify(value)}`, () => {
-    assert.is(faultOf(bent(kind, field, member, value)), `${kind}.${field}`);
+    assert.is(SCHEMA.invalid(bent(kind, field, member, value)), `${kind}.${field}`);
   });
 }
 
@@ -81,7 +81,7 @@ test('a register that holds nothing of the kind is refused', () => {
   for (const value of [null, 'x', [], 1, {}]) {
     const record = one('order');
     const fields = { ...record.fields, made: first(AT, value) };
-    assert.is(faultOf({ ...record, fields }), 'order.made');
+    assert.is(SCHEMA.invalid({ ...record, fields }), 'order.made');
   }
 });
 
@@ -92,19 +92,19 @@ test('a record that lacks what readers need is refused', () => {
     ['key', 'account'],
   ] as const) {
     const { [field]: _, ...fields } = one(kind).fields;
-    assert.is(faultOf({ ...one(kind), fields }), `${kind}.${field}`);
+    assert.is(SCHEMA.invalid({ ...one(kind), fields }), `${kind}.${field}`);
   }
 });
 
 test('a certificate is refused under what is no serial number, or with half a revocation', () => {
   const { id, fields } = one('certificate');
   for (const other of ['xyz', '', 'abc', 'a'.repeat(42)]) {
-    assert.is(faultOf({ kind: 'certificate', id: other, fields }), 'certificate');
+    assert.is(SCHEMA.invalid({ kind: 'certificate', id: other, fields }), 'certificate');
   }
   const { revocation: _, ...others } = fields;
-  assert.is(faultOf({ kind: 'certificate', id, fields: others }), 'certificate');
+  assert.is(SCHEMA.invalid({ kind: 'certificate', id, fields: others }), 'certificate');
   assert.is(
-    faultOf({ kind: 'certificate', id, fields: { ...fields, status: 'valid' } }),
+    SCHEMA.invalid({ kind: 'certificate', id, fields: { ...fields, status: 'valid' } }),
     'certificate',
   );
 });
@@ -112,21 +112,22 @@ test('a certificate is refused under what is no serial number, or with half a re
 test('every record that nodes write is sound', () => {
   const kinds = ['account', 'audit', 'authorization', 'certificate', 'eab', 'key', 'node', 'order'];
   assert.equal([...new Set(RECORDS.map(({ kind }) => kind))].sort(), kinds);
-  for (const record of RECORDS) assert.is(faultOf(record), undefined, JSON.stringify(record));
+  for (const record of RECORDS)
+    assert.is(SCHEMA.invalid(record), undefined, JSON.stringify(record));
 });
 
 test('members that a newer version adds are let through, and kinds and fields it invents', () => {
-  assert.is(faultOf(bent('order', 'made', 'profile', 'short-lived')), undefined);
+  assert.is(SCHEMA.invalid(bent('order', 'made', 'profile', 'short-lived')), undefined);
   const fields = { ...one('order').fields, newer: first(AT, null) };
-  assert.is(faultOf({ ...one('order'), fields }), undefined);
+  assert.is(SCHEMA.invalid({ ...one('order'), fields }), undefined);
   assert.is(
-    faultOf({ kind: 'newer', id: 'x', fields: { made: last(undefined, AT, 5) } }),
+    SCHEMA.invalid({ kind: 'newer', id: 'x', fields: { made: last(undefined, AT, 5) } }),
     undefined,
   );
 });
 
 test('what a deletion leaves behind is sound', () => {
-  assert.is(faultOf({ kind: 'eab', id: 'key-1', fields: deletion(AT) }), undefined);
+  assert.is(SCHEMA.invalid({ kind: 'eab', id: 'key-1', fields: deletion(AT) }), undefined);
 });
 
 test.run();

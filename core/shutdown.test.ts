@@ -2,10 +2,10 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { batchesFrom, entriesOfTile } from '../issuance-log/rows.ts';
-import { issue } from '../testing/client.ts';
-import { Cluster } from '../testing/cluster.ts';
-import type { Rig } from '../testing/rig.ts';
+import { batchesFrom, entriesOfTile } from './issuance-log/rows.ts';
+import { issue } from './testing/client.ts';
+import { Cluster } from './testing/cluster.ts';
+import type { Rig } from './testing/rig.ts';
 
 const policy = { log: { id: 'log', founder: 'a', intervalMs: 1000 } };
 

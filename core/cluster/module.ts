@@ -1,0 +1,37 @@
+// The cluster module: operators' commands about membership, and the answers to forwarded requests.
+
+import type { Module, Transaction } from '../contract/akamu.ts';
+import type { Gossip } from '../gossip/gossip.ts';
+import type { Refusal } from '../runtime/result.ts';
+import { clusterStatus, registerNode, removeNode, SINGLE_NODE } from './commands.ts';
+import { receiveForwarded } from './forwarding.ts';
+import { receiveRedemption } from './redeem.ts';
+import { answerRedemption } from './redeem-issuer.ts';
+import { announceRotation, mayRotate } from './rotation.ts';
+
+export const cluster = {
+  commands: {
+    status: inCluster((tx, gossip, _: unknown) => clusterStatus(tx, gossip)),
+    register: inCluster(registerNode),
+    remove: inCluster(removeNode),
+    'may-rotate': inCluster(mayRotate),
+    rotated: inCluster(announceRotation),
+  },
+  inputs: {
+    relayed: receiveForwarded,
+    unrelayed: receiveForwarded,
+    redeemed: receiveRedemption,
+    unredeemed: receiveRedemption,
+    'redeem-asked': answerRedemption,
+  },
+} satisfies Module;
+
+/** These commands also run on a node that is not ready, because they are how it gets ready. */
+function inCluster<I, R>(
+  handle: (tx: Transaction, gossip: Gossip, input: I, by: string | undefined) => R,
+) {
+  const run = (tx: Transaction, input: I, by: string | undefined): R | Refusal => {
+    return tx.node.gossip === undefined ? SINGLE_NODE : handle(tx, tx.node.gossip, input, by);
+  };
+  return { run, runsUnready: true } as const;
+}

@@ -1,0 +1,26 @@
+// Renders the result of a command as a response of the admin API.
+
+import { ADMIN_ERRORS } from '../runtime/error-code.ts';
+import type { Result } from '../runtime/result.ts';
+import type { WebResponse } from './effect.ts';
+
+const HEADERS = [
+  ['Content-Type', 'application/json'],
+  ['Cache-Control', 'no-store'],
+] as const;
+
+export function statusOf(result: Result): number {
+  return result.ok ? 200 : ADMIN_ERRORS[result.code].status;
+}
+
+export function responseOf(result: Result): WebResponse {
+  const body = result.ok
+    ? result.value
+    : { code: result.code, error: result.error, fix: result.fix, ...result.details };
+  return {
+    status: statusOf(result),
+    headers: HEADERS,
+    body: `${JSON.stringify(body)}\n`,
+    route: 'admin',
+  };
+}

@@ -1,0 +1,15 @@
+// The notifications module: what has been sent, and which node sends next.
+
+import type { Module } from '../contract/akamu.ts';
+import { NOTICE, noteNotices } from './sent.ts';
+import { JOBS_LEASE, takeDuty } from './singleton.ts';
+
+export const notifications = {
+  kinds: [NOTICE],
+  commands: {
+    'take-duty': { run: takeDuty, runsUnready: true },
+    'note-notices': { run: noteNotices },
+  },
+  // An expired lease needs no action: the next node to poll takes it over.
+  leases: { [JOBS_LEASE]: null },
+} satisfies Module;

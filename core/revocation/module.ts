@@ -1,0 +1,14 @@
+// The revocation module: what operators can do about certificates that must no longer be trusted.
+
+import type { Module } from '../contract/akamu.ts';
+import { changeRecall } from './recall.ts';
+import { revokeSerial } from './revoke.ts';
+
+export const revocation = {
+  commands: {
+    revoke: { run: revokeSerial },
+    recall: { run: changeRecall },
+    'end-recall': { run: changeRecall },
+    'note-replaced': { run: changeRecall },
+  },
+} satisfies Module;

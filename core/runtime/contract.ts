@@ -1,0 +1,103 @@
+// The inputs and effects of the runtime, as plain data, and the types that an application adds.
+// Invariant: the same inputs at the same `now` give the same effects, so a recording of the inputs
+// is a recording of the node.
+
+import type { RangeQuery, Selection } from '../crdt/columns.ts';
+import type { Metadata } from '../crdt/metadata.ts';
+import type { Record, RecordKey } from '../crdt/record.ts';
+import type { ReplicaState } from '../crdt/replica.ts';
+import type { NetworkEffect, NetworkInput } from '../gossip/contract.ts';
+import type { GossipOptions } from '../gossip/gossip.ts';
+import type { LogEffect, MarkEffect } from '../lib/log.ts';
+import type { Result } from './result.ts';
+
+export interface ClusterOptions extends GossipOptions {
+  /** The TTL of a lease. */
+  readonly ownershipTtlMs?: number;
+  /** The HLC does not follow timestamps that are further ahead of the wall clock than this. */
+  readonly clockToleranceMs?: number;
+}
+
+export interface Options {
+  /** The node ID. */
+  readonly node: string;
+  /** The replica state that was durable. */
+  readonly replica: Omit<ReplicaState, 'schema'>;
+  /** Absent in single-node mode. */
+  readonly gossip?: ClusterOptions;
+  /** The application's settings. A `configure` input replaces them. */
+  readonly policy: unknown;
+  readonly primitives: { sha256(data: string): Uint8Array };
+  readonly limits?: { readonly cacheRecords?: number; readonly parkedInputs?: number };
+}
+
+/** The types that an application plugs into the runtime. A module that needs none uses `App`. */
+export interface App {
+  readonly options: Options;
+  readonly input: { readonly kind: string };
+  readonly effect: { readonly kind: string };
+  readonly response: unknown;
+  readonly event: string;
+}
+
+/** The answer to a `load`, in the order of its questions. */
+export interface Loaded {
+  readonly records: readonly (Record | undefined)[];
+  readonly selections: readonly (readonly Record[])[];
+  readonly ranges: readonly (readonly Record[])[];
+}
+
+export type RuntimeInput<A extends App, Command> =
+  | NetworkInput
+  /** `boot` is the first input. `tick` answers the last `wake`. */
+  | { readonly kind: 'boot' }
+  | { readonly kind: 'tick' }
+  | { readonly kind: 'loaded'; readonly load: number; readonly loaded: Loaded }
+  /** The client of this request has gone. */
+  | { readonly kind: 'abandon'; readonly request: number }
+  | {
+      readonly kind: 'configure';
+      readonly policy: A['options']['policy'];
+      /** The URLs of the peers; undefined keeps them. */
+      readonly peers?: readonly string[] | undefined;
+    }
+  /** Answered with `result`. `by` names the operator, and is absent for a caller on this host. */
+  | {
+      readonly kind: 'command';
+      readonly request: number;
+      readonly command: Command;
+      readonly by?: string;
+    };
+
+/** Makes all of this durable in one transaction. */
+export interface Persist {
+  readonly kind: 'persist';
+  readonly records: readonly Record[];
+  readonly forget: readonly RecordKey[];
+  readonly metadata: Metadata;
+  /** Records that are not replicated: see `isLocal`. */
+  readonly local?: readonly Record[];
+  /** Written to a file outside the database after the commit, and before any later effect. */
+  readonly sidecar?: string | undefined;
+}
+
+/** Reads from the database, after every earlier `persist` and before every later one. */
+export interface Load {
+  readonly kind: 'load';
+  readonly load: number;
+  readonly keys: readonly RecordKey[];
+  readonly selections: readonly Selection[];
+  readonly ranges: readonly RangeQuery[];
+}
+
+export type RuntimeEffect<A extends Pick<App, 'effect' | 'response' | 'event'>> =
+  | A['effect']
+  | Persist
+  | Load
+  | NetworkEffect
+  | LogEffect<A['event']>
+  | MarkEffect
+  | { readonly kind: 'respond'; readonly request: number; readonly response: A['response'] }
+  | { readonly kind: 'result'; readonly request: number; readonly result: Result }
+  /** Send `tick` at this monotonic time. Replaces the previous `wake`. */
+  | { readonly kind: 'wake'; readonly monoMs: number };

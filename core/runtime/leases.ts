@@ -1,0 +1,90 @@
+// Leases as handlers use them: requests to the lease state machine within a transaction. In
+// single-node mode there are no leases, and this node does all the work.
+
+import type { Timestamp } from '../crdt/hlc.ts';
+import { type Draft, type Fields, keyText, type RecordKey } from '../crdt/record.ts';
+import {
+  LEASE,
+  type LeaseRequest,
+  type LeaseState,
+  leaseOf,
+  mayAct,
+  mayTakeOver,
+} from '../lease/leases.ts';
+import type { Context } from './context.ts';
+import type { Transaction } from './transaction.ts';
+
+export function leaseState({ node, now }: Transaction, record: Draft): LeaseState {
+  return node.leases?.stateOf(record, now.monoMs) ?? 'held';
+}
+
+/** Whether this node may still act on the record. */
+export function holdsLease(tx: Transaction, record: Draft): boolean {
+  return mayAct(leaseState(tx, record));
+}
+
+/** Whether the lease names another node, expired or not. */
+export function isLeasedElsewhere({ node, isSingleNode }: Transaction, record: Draft): boolean {
+  const holder = leaseOf(record)?.node;
+  return !isSingleNode && holder !== undefined && holder !== node.options.node;
+}
+
+/** The fields to write when this node starts to work on a record. */
+export function claimed(tx: Transaction, record: Draft, at?: Timestamp): Fields {
+  return tx.isSingleNode ? {} : fieldsFor(tx, { kind: 'claim', record, at: at ?? tx.timestamp() })!;
+}
+
+/** The fields to write when this node continues to work on it. */
+export function renewed(tx: Transaction, record: Draft, at?: Timestamp): Fields {
+  return tx.isSingleNode ? {} : fieldsFor(tx, { kind: 'renew', record, at: at ?? tx.timestamp() })!;
+}
+
+/** Releases the lease, so that another node takes over at once. Returns whether it was ours. */
+export function release(tx: Transaction, record: Draft): boolean {
+  const fields = fieldsFor(tx, { kind: 'release', record });
+  if (fields !== undefined) tx.put(record.kind, record.id, fields);
+  return fields !== undefined;
+}
+
+/** Takes over an expired lease, and starts the work. Returns whether it wrote a new claim. */
+export function takeOver(tx: Transaction, record: Draft, work?: () => void): boolean {
+  if (!mayTakeOver(leaseState(tx, record))) return false;
+  const fields = fieldsFor(tx, { kind: 'take-over', record, at: tx.timestamp() });
+  if (fields !== undefined) tx.put(record.kind, record.id, fields);
+  work?.();
+  if (fields !== undefined) return true;
+  // Last, because a cache miss would not undo it.
+  tx.node.leases!.step(tx.now.monoMs, { kind: 'seize', key: record });
+  tx.mark('work was done without a lease');
+  tx.log('warn', 'cluster', 'lease has run out of epochs; continuing without the lease', {
+    record: keyText(record),
+    from: leaseOf(record)!.node,
+  });
+  return false;
+}
+
+/** Watches a stored lease that this process may not have seen yet. Its TTL counts from now. */
+export function watch({ leases, now }: Context, record: Draft | undefined): void {
+  if (record !== undefined) leases?.step(now.monoMs, { kind: 'stored', record, isActive: true });
+}
+
+/**
+ * Elects one node for a cluster-wide job. Each node calls this periodically, and the holder renews
+ * by doing so. A claim only counts from the next call on, because others may claim at the same time.
+ */
+export function acquire(tx: Transaction, id: string): 'held' | 'taken over' | 'not held' {
+  if (tx.isSingleNode) return 'held';
+  const key: RecordKey = { kind: LEASE.name, id };
+  const stored = tx.stored(key);
+  watch(tx.node, stored);
+  const record = stored ?? { ...key, fields: {} };
+  if (isLeasedElsewhere(tx, record)) return takeOver(tx, record) ? 'taken over' : 'not held';
+  const state = leaseState(tx, record);
+  if (state !== 'held') tx.put(key.kind, id, renewed(tx, record));
+  return state === 'held' || state === 'aging' ? 'held' : 'not held';
+}
+
+function fieldsFor({ node, now }: Transaction, request: LeaseRequest): Fields | undefined {
+  const [effect] = node.leases?.step(now.monoMs, request) ?? [];
+  return effect?.kind === 'write' ? effect.fields : undefined;
+}

@@ -1,0 +1,118 @@
+// What a feature exports to run on the runtime: kinds, commands and jobs, and optionally handlers for
+// other inputs and a few hooks. core/kv/kv.ts is a complete example.
+// Invariant: a handler may be stopped by a cache miss and run again from the start, so it changes
+// memory only after its last read.
+
+import type { Kind } from '../crdt/kind.ts';
+import type { Metadata } from '../crdt/metadata.ts';
+import type { Draft, Record, RecordKey } from '../crdt/record.ts';
+import type { MembershipEvent } from '../gossip/contract.ts';
+import type { Context } from './context.ts';
+import type { App } from './contract.ts';
+import type { Result } from './result.ts';
+import type { Transaction } from './transaction.ts';
+
+/** Run the handler again when this key is written or notified, or after `ms`. */
+export interface Wait {
+  readonly key: RecordKey;
+  readonly ms: number;
+}
+
+export interface Outcome<A extends App = App> {
+  readonly response?: A['response'];
+  /** Discards the writes and effects of the transaction. */
+  readonly isRejected?: boolean;
+  readonly wait?: Wait | undefined;
+}
+
+export interface Command<A extends App = App, Input = never, T = object> {
+  /** `by` names the operator, and is undefined for a caller on this host. */
+  readonly run: (tx: Transaction<A>, input: Input, by: string | undefined) => Result<T> | Wait;
+  /** Otherwise the command is refused until the node is ready. */
+  readonly runsUnready?: true;
+}
+
+/** One page of a job. */
+export interface Page {
+  /** The time that all pages go by, Unix ms. */
+  readonly nowMs: number;
+  /** Where the previous page ended; empty for the first one. */
+  readonly afterId: string;
+}
+
+export interface Job<A extends App = App> {
+  /**
+   * What starts it. The node is not ready until the `start` jobs have finished. `sweep` gives it a
+   * time that has passed on every clock in the cluster.
+   */
+  readonly on?: readonly ('start' | 'background' | 'ready' | 'configure' | 'sweep')[];
+  /** A timer of its own: when it is due next, and whether it starts at this tick. */
+  readonly timer?: { nextMonoMs(node: Context<A>): number; takeDue(node: Context<A>): boolean };
+  /** Whether to pause before this page, so that requests go first. */
+  readonly pauses?: (tx: Transaction<A>, page: Page) => boolean;
+  /** It reads a whole table, so its rows bypass the cache. */
+  readonly isScan?: true;
+  /** Does one page, and returns the next, which may belong to another job. */
+  readonly run: (tx: Transaction<A>, page: Page) => (Page & { readonly job?: string }) | undefined;
+}
+
+/** Work that one node does under a lease while a record is `processing`. It must be idempotent. */
+export interface Work<A extends App = App> {
+  readonly kind: string;
+  /** Starts the work: after a restart, or after a takeover. */
+  readonly run: (tx: Transaction<A>, record: Draft) => void;
+  /** After a restart, `needs` and then `prepare` load what `run` reads, for a page at once. */
+  readonly needs?: (record: Record) => readonly RecordKey[];
+  readonly prepare?: (tx: Transaction<A>, page: readonly Record[]) => void;
+  readonly canTakeOver?: (tx: Transaction<A>, record: Draft) => boolean;
+}
+
+export interface Commit {
+  readonly records: readonly Record[];
+  readonly metadata: Metadata;
+  /** It came from replication, not from a handler's writes. */
+  readonly isMerge: boolean;
+  /** It is too large to be worth caching. */
+  readonly isBulk: boolean;
+  /** Whether one of the records did not exist here before. */
+  readonly isNew: (record: Record) => boolean;
+}
+
+export interface Module<A extends App = App> {
+  readonly kinds?: readonly Kind[];
+  readonly commands?: { readonly [name: string]: Command<A> };
+  readonly jobs?: { readonly [name: string]: Job<A> };
+  readonly work?: readonly Work<A>[];
+  /** Its `lease` records, by the part of the ID before any slash, and what to do if one expires. */
+  readonly leases?: {
+    readonly [name: string]: ((tx: Transaction<A>, key: RecordKey) => void) | null;
+  };
+  readonly inputs?: {
+    readonly [I in A['input'] as I['kind']]?: (tx: Transaction<A>, input: I) => Outcome<A> | void;
+  };
+  /** The response to a client request that cannot wait, because too many tasks do already. */
+  overloaded?(node: Context<A>, input: A['input']): A['response'];
+  /** Sees every commit, to maintain indexes. Returns local records to store with it. */
+  committed?(node: Context<A>, commit: Commit): readonly Draft[] | void;
+  /** The policy has been replaced. */
+  configured?(node: Context<A>): void;
+  membershipChanged?(tx: Transaction<A>, event: MembershipEvent): void;
+  /** See Validator in core/gossip/contract.ts. */
+  validate?(node: Context<A>, theirs: Record, ours: Record | undefined): string | undefined;
+  resolve?(theirs: Record, ours: Record): Record | undefined;
+}
+
+type Table<M> = M extends { readonly commands: infer C } ? C : never;
+type InputOf<C> = C extends { run: (tx: never, input: infer I, by: never) => unknown } ? I : never;
+type ValueOf<C> = C extends { run: (...args: never) => infer R }
+  ? Extract<R, { readonly ok: true; readonly value: unknown }>['value']
+  : never;
+type Commands<C> = C extends unknown
+  ? { [K in keyof C]: { readonly kind: K } & InputOf<C[K]> }[keyof C]
+  : never;
+type Values<C, K> = C extends unknown ? ValueOf<C[K & keyof C]> : never;
+
+/** The union of the commands of these modules. */
+export type CommandOf<M> = Commands<Table<M>>;
+/** The value that the command of this name returns. */
+export type CommandValue<M, K> = Values<Table<M>, K>;

@@ -1,0 +1,328 @@
+// A node: `step(now, input)` runs the input's handler in a transaction, commits it, and returns the
+// effects in order. A task that misses the cache or waits is parked, and later runs again.
+// Invariant: every change is in a `persist` effect before any effect that reveals it.
+// Never here: what an input means (modules), or I/O.
+
+import type { RecordKey } from '../crdt/record.ts';
+import type { GossipEffect, MemoryInput, NetworkInput, StoreInput } from '../gossip/contract.ts';
+import { ExpiryClock } from '../gossip/expiry-clock.ts';
+import { assert } from '../lib/assert.ts';
+import { LIMITS } from '../lib/limits.ts';
+import type { Now } from '../lib/time.ts';
+import type { Context } from './context.ts';
+import type { App, RuntimeEffect, RuntimeInput } from './contract.ts';
+import { Loads } from './loads.ts';
+import type { Job, Outcome, Page } from './module.ts';
+import type { Registry } from './registry.ts';
+import { notReady } from './result.ts';
+import { State } from './state.ts';
+import { forgetRows, freshMemory, Miss, NeedsBarrier, Transaction } from './transaction.ts';
+import { type Task, WaitingRoom } from './waiting-room.ts';
+
+type Named = { readonly kind: string };
+
+interface Runnable<A extends App> extends Task {
+  /** `next` runs after the commit. */
+  readonly run: (tx: Transaction<A>) => (Outcome<A> & { readonly next?: () => void }) | void;
+  readonly input: A['input'] | undefined;
+}
+
+const NETWORK_INPUTS: ReadonlySet<string> = new Set<NetworkInput['kind']>([
+  'sync-request',
+  'sync-response',
+  'unreachable',
+  'handshake',
+  'handshake-failed',
+]);
+/** Nothing writes this key, so a wait for it is a plain delay. */
+const PAUSE = { wait: { key: { kind: 'pause', id: '' }, ms: LIMITS.jobPauseMs } } as const;
+
+/** The key that is notified whenever a response from this peer has been merged. */
+export function syncKey(peer: string): RecordKey {
+  return { kind: 'synced', id: peer };
+}
+
+export class Node<A extends App, Command extends Named> {
+  readonly #registry: Registry<A>;
+  readonly #state: State<A>;
+  readonly #loads: Loads<Runnable<A>>;
+  readonly #waiting = new WaitingRoom<Runnable<A>>();
+  readonly #runnable: Runnable<A>[] = [];
+  readonly #timed: readonly (readonly [name: string, job: Job<A>])[];
+  #effects: RuntimeEffect<A>[] = [];
+  #wasReady = false;
+  #expiryClock: ExpiryClock | undefined;
+  #sweepMonoMs = 0;
+  #wakeMonoMs = Number.POSITIVE_INFINITY;
+
+  /** `seed` is any 32 bits that differ between processes. */
+  constructor(registry: Registry<A>, options: A['options'], seed: number) {
+    this.#registry = registry;
+    this.#state = new State(registry, options, seed);
+    this.#loads = new Loads(this.#state.cache);
+    this.#timed = [...registry.jobs].filter(([, { timer }]) => timer);
+  }
+
+  /** A read-only view, for readiness and metrics. */
+  get context(): Context<A> {
+    return this.#state;
+  }
+
+  /** Why the node is not serving; undefined if it is. */
+  get unready(): string | undefined {
+    return this.#state.unready;
+  }
+
+  get ready(): boolean {
+    return this.unready === undefined;
+  }
+
+  get sizes(): { readonly cached: number; readonly parked: number } {
+    return { cached: this.#state.cache.size, parked: this.#loads.size + this.#waiting.size };
+  }
+
+  step(now: Now, input: RuntimeInput<A, Command> | A['input']): readonly RuntimeEffect<A>[] {
+    this.#state.now = now;
+    this.#effects = [];
+    if (typeof (input as { from?: unknown }).from === 'string') {
+      this.#gossip({ kind: 'heard', peer: (input as { from: string }).from });
+    }
+    this.#accept(input as RuntimeInput<A, Command>);
+    do {
+      for (let task = this.#runnable.shift(); task; task = this.#runnable.shift()) this.#run(task);
+      this.#gossip({ kind: 'flush' });
+      if (!this.#wasReady && this.#state.unready === undefined) {
+        this.#wasReady = true;
+        this.#trigger('ready');
+      }
+    } while (this.#runnable.length > 0);
+    this.#planWake();
+    return this.#effects;
+  }
+
+  #accept(input: RuntimeInput<A, Command>): void {
+    switch (input.kind) {
+      case 'boot':
+        this.#boot();
+        break;
+      case 'tick':
+        this.#tick();
+        break;
+      case 'loaded':
+        this.#runnable.push(...this.#loads.end(input.load, input.loaded));
+        break;
+      case 'abandon':
+        this.#waiting.abandon(input.request);
+        this.#loads.abandon(input.request);
+        break;
+      case 'configure':
+        this.#state.policy = input.policy;
+        for (const module of this.#registry.modules) module.configured?.(this.#state);
+        if (input.peers !== undefined) this.#gossip({ kind: 'configure', peers: input.peers });
+        this.#trigger('configure');
+        break;
+      case 'command':
+        this.#startCommand(input.request, input.command, input.by);
+        break;
+      default:
+        if (NETWORK_INPUTS.has(input.kind)) this.#startGossip(input);
+        else this.#startInput(input);
+    }
+  }
+
+  #boot(): void {
+    const { gossip, now } = this.#state;
+    if (gossip !== undefined) this.#effects.push(this.#state.reincarnate());
+    this.#trigger('start');
+    if (gossip !== undefined) this.#startGossip({ kind: 'load-members' });
+    this.#trigger('background');
+    this.#expiryClock = new ExpiryClock(LIMITS.sweepCautionMs, now.monoMs);
+    this.#sweepMonoMs = now.monoMs + LIMITS.sweepIntervalMs;
+  }
+
+  #tick(): void {
+    const { gossip, leases, now } = this.#state;
+    this.#wakeMonoMs = Number.POSITIVE_INFINITY;
+    for (const task of this.#waiting.expire(now.monoMs)) {
+      task.memory.waited = true;
+      this.#runnable.push(task);
+    }
+    this.#gossip({ kind: 'tick' });
+    const live = gossip?.rounds.live(now.monoMs) ?? [];
+    for (const effect of leases?.step(now.monoMs, { kind: 'tick', live }) ?? []) {
+      if (effect.kind !== 'expired') continue;
+      this.#start('lease-expired', (tx) => this.#registry.leaseExpired(tx, effect.key));
+    }
+    for (const [name, { timer }] of this.#timed)
+      if (timer!.takeDue(this.#state)) this.#startJob(name);
+    if (now.monoMs >= this.#sweepMonoMs) this.#sweep();
+  }
+
+  /** Starts the jobs that remove what has expired by every clock in the cluster. */
+  #sweep(): void {
+    const state = this.#state;
+    const { gossip, leases, now } = state;
+    this.#sweepMonoMs = now.monoMs + LIMITS.sweepIntervalMs;
+    const ownMs = this.#expiryClock?.read(now);
+    if (ownMs !== undefined) {
+      state.replica = { ...state.replica, clockMs: Math.max(0, Math.floor(ownMs)) };
+      const agreedMs = gossip ? gossip.agreedMs(ownMs, now.monoMs) : ownMs;
+      if (agreedMs !== undefined) this.#trigger('sweep', agreedMs);
+    }
+    if (!leases?.step(now.monoMs, { kind: 'sweep' }).length) return;
+    for (const kind of this.#registry.work.keys()) this.#startJob(`watch-${kind}`);
+  }
+
+  #trigger(event: NonNullable<Job['on']>[number], nowMs = this.#state.now.wallMs): void {
+    for (const [name, { on }] of this.#registry.jobs) {
+      if (on?.includes(event)) this.#startJob(name, { nowMs, afterId: '' });
+    }
+  }
+
+  #startJob(name: string, page: Page = { nowMs: this.#state.now.wallMs, afterId: '' }): void {
+    const job = this.#registry.jobs.get(name);
+    assert(job !== undefined, `there is a job named ${name}`);
+    const run: Runnable<A>['run'] = (tx) => {
+      if (job.pauses?.(tx, page)) return PAUSE;
+      const after = job.run(tx, page);
+      if (after === undefined) return { next: () => this.#state.starting.delete(name) };
+      const { job: following = name, ...next } = after;
+      return { next: () => this.#startJob(following, next) };
+    };
+    this.#start(name, run, job.isScan);
+  }
+
+  #startCommand(request: number, input: Command, by: string | undefined): void {
+    const command = this.#registry.commands.get(input.kind);
+    assert(command !== undefined, `there is a command named ${input.kind}`);
+    this.#start(input.kind, (tx) => {
+      const isRefused = tx.unready !== undefined && !command.runsUnready;
+      const result = isRefused ? notReady(tx.unready!) : command.run(tx, input as never, by);
+      if ('key' in result) return { wait: result };
+      return { next: () => this.#effects.push({ kind: 'result', request, result }) };
+    });
+  }
+
+  #startGossip(input: StoreInput, isPaced = false): void {
+    this.#start(input.kind, (tx) => {
+      if (isPaced && !tx.memory.waited) return PAUSE;
+      tx.gossip(input);
+      if (input.kind === 'sync-response') tx.notify(syncKey(input.from));
+      return undefined;
+    });
+  }
+
+  #startInput(input: A['input']): void {
+    const handle = this.#registry.inputs.get(input.kind);
+    assert(handle !== undefined, `a module handles ${input.kind}`);
+    this.#start(input.kind, (tx) => handle(tx, input), false, input);
+  }
+
+  /** An input of the kind `request` comes from a client: it is answered, abandoned or turned away. */
+  #start(name: string, run: Runnable<A>['run'], isScan = false, input?: A['input']): void {
+    const { request, entropy } = (name === 'request' ? input! : {}) as ClientRequest;
+    const memory = freshMemory(this.#state.now, entropy);
+    this.#runnable.push({ name, request, isScan, memory, loads: 0, missed: [], run, input });
+  }
+
+  #run(task: Runnable<A>): void {
+    const tx = new Transaction(this.#state, task.memory);
+    let outcome: ReturnType<Runnable<A>['run']>;
+    try {
+      outcome = task.run(tx);
+    } catch (error) {
+      this.#park(task, error);
+      return;
+    } finally {
+      task.memory.isFirstAttempt = false;
+    }
+    const { response, isRejected, wait, next } = outcome ?? {};
+    if (!isRejected) this.#commit(tx);
+    if (response !== undefined)
+      this.#effects.push({ kind: 'respond', request: task.request!, response });
+    if (wait !== undefined && !this.#turnsAway(task)) {
+      this.#waiting.enter(task, wait.key, tx.now.monoMs + wait.ms);
+    }
+    next?.();
+  }
+
+  #commit(tx: Transaction<A>): void {
+    const persist = this.#state.commit(tx);
+    if (persist !== undefined) {
+      this.#effects.push(persist);
+      this.#gossip({
+        kind: 'committed',
+        records: persist.records,
+        isMerge: tx.update !== undefined,
+      });
+    }
+    this.#effects.push(...tx.effects);
+    for (const key of persist?.records ?? []) this.#runnable.push(...this.#waiting.leave(key));
+    for (const key of tx.notified) this.#runnable.push(...this.#waiting.leave(key));
+    // What is due right after the commit goes ahead of new tasks.
+    for (const effect of tx.deferred)
+      if (effect.kind === 'after-commit') this.#gossip(effect.input);
+    for (const effect of tx.deferred) if (effect.kind !== 'after-commit') this.#carryOut(effect);
+  }
+
+  #gossip(input: MemoryInput): void {
+    const { gossip } = this.#state;
+    if (gossip !== undefined)
+      for (const effect of gossip.step(this.#state, input)) this.#carryOut(effect);
+  }
+
+  #carryOut(effect: GossipEffect): void {
+    if (effect.kind === 'queue') this.#startGossip(effect.input, effect.isPaced);
+    else if (effect.kind === 'barrier-passed') {
+      const tasks = this.#waiting.leave(effect.key);
+      for (const { memory } of tasks) memory.barrier = effect.coverage;
+      this.#runnable.push(...tasks);
+    } else this.#effects.push(effect);
+  }
+
+  #park(task: Runnable<A>, reason: unknown): void {
+    if (!(reason instanceof Miss || reason instanceof NeedsBarrier)) throw reason;
+    if (this.#turnsAway(task)) return;
+    const { gossip, replica, now } = this.#state;
+    if (reason instanceof Miss) {
+      this.#effects.push(this.#loads.begin(task, reason, replica));
+      return;
+    }
+    task.memory.barrier = 'partial';
+    forgetRows(task.memory);
+    this.#effects.push({ kind: 'mark', name: `the cluster was asked before ${reason.before}` });
+    this.#gossip({ kind: 'want-barrier' });
+    this.#waiting.enter(task, gossip!.nextBarrier, now.monoMs + 2 * LIMITS.barrierMs);
+  }
+
+  /** Rejects a client request if too many tasks are parked. The node's own work always waits. */
+  #turnsAway({ request, input }: Runnable<A>): boolean {
+    const max = this.#state.options.limits?.parkedInputs ?? LIMITS.parkedInputs;
+    if (request === undefined || this.#loads.size + this.#waiting.size < max) return false;
+    const module = this.#registry.modules.find(({ overloaded }) => overloaded);
+    this.#effects.push({
+      kind: 'respond',
+      request,
+      response: module!.overloaded!(this.#state, input!),
+    });
+    return true;
+  }
+
+  /** Asks for a tick, if one is needed sooner than the one that was asked for last. */
+  #planWake(): void {
+    const { gossip, leases, now } = this.#state;
+    let monoMs = Math.min(
+      this.#sweepMonoMs,
+      gossip?.nextMonoMs ?? Infinity,
+      leases?.nextMonoMs ?? Infinity,
+    );
+    if (this.#waiting.size > 0) monoMs = Math.min(monoMs, now.monoMs + LIMITS.waitCheckMs);
+    for (const [, { timer }] of this.#timed)
+      monoMs = Math.min(monoMs, timer!.nextMonoMs(this.#state));
+    if (monoMs >= this.#wakeMonoMs) return;
+    this.#wakeMonoMs = monoMs;
+    this.#effects.push({ kind: 'wake', monoMs });
+  }
+}
+
+type ClientRequest = { readonly request?: number; readonly entropy?: Uint8Array };

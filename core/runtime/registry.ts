@@ -1,0 +1,55 @@
+// The tables of a set of modules, merged for dispatch.
+// Invariant: each command, job and input has exactly one handler.
+
+import type { RecordKey } from '../crdt/record.ts';
+import { Schema } from '../crdt/schema.ts';
+import { NODE } from '../gossip/descriptor.ts';
+import { LEASE } from '../lease/leases.ts';
+import { assert } from '../lib/assert.ts';
+import type { App } from './contract.ts';
+import { runtimeJobs, takeOverWork } from './jobs.ts';
+import type { Command, Job, Module, Outcome, Work } from './module.ts';
+import type { Transaction } from './transaction.ts';
+
+type Handler<A extends App> = (tx: Transaction<A>, input: A['input']) => Outcome<A> | undefined;
+
+export class Registry<A extends App> {
+  readonly modules: readonly Module<A>[];
+  readonly schema: Schema;
+  readonly commands: ReadonlyMap<string, Command<A>>;
+  readonly jobs: ReadonlyMap<string, Job<A>>;
+  readonly inputs: ReadonlyMap<string, Handler<A>>;
+  readonly work: ReadonlyMap<string, Work<A>>;
+  readonly #leases: ReadonlyMap<string, ((tx: Transaction<A>, key: RecordKey) => void) | null>;
+
+  constructor(modules: readonly Module<A>[]) {
+    const work = modules.flatMap(({ work = [] }) => work);
+    this.modules = modules;
+    this.schema = new Schema([NODE, LEASE, ...modules.flatMap(({ kinds = [] }) => kinds)]);
+    this.commands = merged(modules.flatMap(({ commands = {} }) => Object.entries(commands)));
+    const jobs = modules.flatMap(({ jobs = {} }) => Object.entries(jobs));
+    this.jobs = merged([...jobs, ...runtimeJobs(this.schema, work)]);
+    this.inputs = merged(
+      modules.flatMap(({ inputs }) => Object.entries(inputs ?? {}) as [string, Handler<A>][]),
+    );
+    this.work = merged(work.map((each) => [each.kind, each]));
+    this.#leases = merged(modules.flatMap(({ leases = {} }) => Object.entries(leases)));
+  }
+
+  /** It is this node's turn to take over an expired lease. */
+  leaseExpired(tx: Transaction<A>, key: RecordKey): void {
+    const work = this.work.get(key.kind);
+    const name = key.id.split('/')[0]!;
+    if (work !== undefined) takeOverWork(tx, work, key);
+    else if (this.#leases.has(name)) this.#leases.get(name)?.(tx, key);
+    else tx.node.leases!.step(tx.now.monoMs, { kind: 'removed', key });
+  }
+}
+
+function merged<T>(
+  entries: readonly (readonly [name: string, value: T])[],
+): ReadonlyMap<string, T> {
+  const table = new Map(entries);
+  assert(table.size === entries.length, 'no two modules use the same name');
+  return table;
+}

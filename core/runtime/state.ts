@@ -1,0 +1,172 @@
+// The state of a node: its replica, cache and clock, and the gossip and lease state machines.
+// Invariant: records change only in `commit`, which returns the effect that makes the change durable.
+
+import { follow, HLC_ZERO, nextTimestamp, type Timestamp } from '../crdt/hlc.ts';
+import { changedMetadata } from '../crdt/metadata.ts';
+import { Recent } from '../crdt/recent.ts';
+import { type Draft, isLocal, keyOf, NO_EVENT, type Record } from '../crdt/record.ts';
+import {
+  type Change,
+  type ReplicaState,
+  reincarnate,
+  storedVector,
+  write,
+} from '../crdt/replica.ts';
+import { beginScrub } from '../crdt/scrub.ts';
+import type { MembershipEvent, Validator } from '../gossip/contract.ts';
+import { Gossip } from '../gossip/gossip.ts';
+import { nextIncarnation } from '../gossip/incarnation.ts';
+import { LEASE, Leases, OWNERSHIP_TTL_MS } from '../lease/leases.ts';
+import { assert } from '../lib/assert.ts';
+import { LIMITS } from '../lib/limits.ts';
+import type { Now } from '../lib/time.ts';
+import { Cache } from './cache.ts';
+import type { Context } from './context.ts';
+import type { App, Persist } from './contract.ts';
+import { ACTIVE } from './jobs.ts';
+import type { Registry } from './registry.ts';
+import type { Backing, Transaction } from './transaction.ts';
+
+export class State<A extends App> implements Context<A>, Backing<A> {
+  readonly options: A['options'];
+  policy: A['options']['policy'];
+  now: Now = { wallMs: 0, monoMs: 0 };
+  replica: ReplicaState;
+  readonly gossip: Gossip | undefined;
+  readonly leases: Leases | undefined;
+  readonly slots = new Map<object, unknown>();
+  readonly cache: Cache;
+  readonly recent: Recent | undefined;
+  /** The jobs that must finish before the node serves. */
+  readonly starting: Set<string>;
+  readonly #registry: Registry<A>;
+  #clock = HLC_ZERO;
+
+  constructor(registry: Registry<A>, options: A['options'], seed: number) {
+    const { schema, jobs } = registry;
+    const { gossip, node, limits } = options;
+    this.#registry = registry;
+    this.options = options;
+    this.policy = options.policy;
+    this.replica = { ...options.replica, schema };
+    this.starting = new Set(
+      [...jobs.keys()].filter((name) => jobs.get(name)!.on?.includes('start')),
+    );
+    const stored = storedVector(this.replica);
+    const size = limits?.cacheRecords ?? LIMITS.cacheRecords;
+    // In a cluster, the scrub after a start fills the filter for every kind.
+    const filtered = schema.kinds
+      .filter(({ isFiltered }) => isFiltered || gossip)
+      .map(({ name }) => name);
+    this.cache = new Cache(size, LIMITS.writtenFilterBits, stored.size === 0, filtered);
+    this.recent = gossip && new Recent(Math.ceil(size / LIMITS.cachePerRecent), stored);
+    const { sha256 } = options.primitives;
+    this.gossip =
+      gossip && new Gossip(gossip, { schema, validator: this.#validator(), sha256, seed });
+    const ttlMs = gossip?.ownershipTtlMs ?? OWNERSHIP_TTL_MS;
+    this.leases = gossip && new Leases({ node, ttlMs, stepMs: 2 * gossip.intervalMs, sha256 });
+  }
+
+  get node(): Context<A> {
+    return this;
+  }
+
+  /** The one definition of readiness. */
+  get unready(): string | undefined {
+    const { membership } = this.gossip ?? {};
+    if (membership?.isRemoved) return 'this node was removed from its cluster';
+    if (this.starting.size > 0 || membership?.isLoaded === false) return 'starting';
+    return this.gossip?.awaited(this);
+  }
+
+  nextTimestamp(): Timestamp {
+    const [timestamp, clock] = nextTimestamp(this.#clock, this.now.wallMs, this.options.node);
+    this.#clock = clock;
+    return timestamp;
+  }
+
+  membershipChanged(tx: Transaction<A>, event: MembershipEvent): void {
+    for (const module of this.#registry.modules) module.membershipChanged?.(tx, event);
+  }
+
+  /**
+   * In a cluster, every process writes under a new origin, because it cannot tell whether its
+   * database is the latest, a backup, or a copy that also runs elsewhere.
+   */
+  reincarnate(): Persist {
+    const before = this.replica;
+    this.replica = reincarnate(beginScrub(before), nextIncarnation(before, this.options.node));
+    const metadata = changedMetadata(before, this.replica);
+    return { kind: 'persist', records: [], forget: [], metadata };
+  }
+
+  /** Applies a transaction. Returns undefined if it changes nothing durable. */
+  commit(tx: Transaction<A>): Persist | undefined {
+    const { cache, recent, leases } = this;
+    const changes: Change[] = [];
+    const drafts: Draft[] = [];
+    for (const draft of tx.drafts.values()) {
+      if (isLocal(draft)) drafts.push(draft);
+      else changes.push({ before: cache.get(draft) ?? undefined, ...draft });
+    }
+    const isMerge = tx.update !== undefined;
+    assert(!isMerge || changes.length === 0, 'a transaction either writes or merges');
+    const { state, put, remove } = tx.update ?? write(this.replica, this.gossip?.hash, changes);
+    const forget = [...remove.map(keyOf), ...tx.forgotten];
+    const metadata = changedMetadata(this.replica, state);
+    this.replica = state;
+    if (put.length + forget.length + metadata.size + drafts.length === 0) return undefined;
+    // A merge has looked up each record, so a new one is known to be absent. Replication also
+    // rewrites records that it read by range, which are not cached but are not new either.
+    const isNew = (record: Record): boolean =>
+      isMerge ? cache.get(record) === null : !cache.get(record);
+    const isBulk = put.length > LIMITS.bulkRecords;
+    const commit = { records: put, metadata, isMerge, isBulk, isNew };
+    // Before the cache is written, which `isNew` relies on.
+    for (const module of this.#registry.modules)
+      drafts.push(...(module.committed?.(this, commit) ?? []));
+    const keep = isBulk ? 'pass' : 'write';
+    for (const record of put) {
+      cache[keep](record);
+      recent?.[keep](record);
+      leases?.step(this.now.monoMs, { kind: 'stored', record, isActive: this.#isLeased(record) });
+    }
+    for (const key of forget) {
+      cache.remove(key);
+      recent?.remove(key);
+      leases?.step(this.now.monoMs, { kind: 'removed', key });
+    }
+    if (isMerge) this.#follow(put);
+    const local = drafts.map((draft) => ({ ...draft, dot: NO_EVENT }));
+    for (const record of local) cache[local.length > LIMITS.fewRecords ? 'pass' : 'write'](record);
+    const own = local.length > 0 && { local, sidecar: tx.sidecar };
+    return { kind: 'persist', records: put, forget, metadata, ...own };
+  }
+
+  #isLeased(record: Record): boolean {
+    const { work, schema } = this.#registry;
+    return work.has(record.kind) ? schema.stateOf(record) === ACTIVE : record.kind === LEASE.name;
+  }
+
+  /** Makes the next local write later than everything that was merged. */
+  #follow(records: readonly Record[]): void {
+    const { clockToleranceMs = LIMITS.clockToleranceMs } = this.options.gossip ?? {};
+    this.#clock = follow(this.#clock, records, this.now.wallMs, clockToleranceMs);
+  }
+
+  #validator(): Validator {
+    const modules = this.#registry.modules.filter(({ validate, resolve }) => validate ?? resolve);
+    return {
+      validate: (theirs, ours) =>
+        modules.reduce<string | undefined>(
+          (found, each) => found ?? each.validate?.(this, theirs, ours),
+          undefined,
+        ),
+      resolve: (theirs, ours) =>
+        modules.reduce<Record | undefined>(
+          (found, each) => found ?? each.resolve?.(theirs, ours),
+          undefined,
+        ),
+    };
+  }
+}

@@ -1,0 +1,68 @@
+// A graceful shutdown. The node releases its cluster-wide jobs, the log's write slot and its orders,
+// so that others take over at once. It keeps its challenges, because some are emails already sent.
+// It also pushes its last writes: clients continue at other nodes, and this one may never return.
+// Invariant: it ends within a timeout. If no peer hears of it, the leases expire as after a crash.
+
+import type { Module, Transaction } from './contract/akamu.ts';
+import { LIMITS } from './contract/limits.ts';
+import { vectorOf } from './crdt/replica.ts';
+import { EMPTY_VECTOR, hasNewsOf, withDot } from './crdt/version-vector.ts';
+import { logOf } from './issuance-log/replica.ts';
+import { slot } from './runtime/context.ts';
+import { release } from './runtime/leases.ts';
+import type { Wait } from './runtime/module.ts';
+import { done, type Result } from './runtime/result.ts';
+import type { Memory } from './runtime/transaction.ts';
+
+export const shutdown = { commands: { leave: { run: leave, runsUnready: true } } } satisfies Module;
+
+const progressOf = slot((_: Memory): { left?: number; untilMonoMs?: number } => ({}));
+
+/**
+ * Returns once every reachable member (or just `to`) has all of this node's writes, or on timeout.
+ * `left` counts the released leases, and `lacking` has the URLs of members that are still behind.
+ */
+function leave(
+  tx: Transaction,
+  { to }: { readonly to?: string },
+): Result<{ left: number; lacking?: readonly string[] }> | Wait {
+  const {
+    now,
+    replica,
+    node: { gossip },
+  } = tx;
+  if (gossip === undefined || gossip.membership.isRemoved) return done({ left: 0 });
+  const { membership, rounds } = gossip;
+  const progress = progressOf(tx.memory);
+  if (progress.left === undefined) {
+    progress.left = releaseAll(tx);
+    // This is the last chance for peers that are backing off.
+    if (to === undefined) tx.gossip({ kind: 'retry-peers' });
+  }
+  const { left } = progress;
+  const untilMonoMs = (progress.untilMonoMs ??= now.monoMs + LIMITS.leaveMs);
+  // Including the writes of this step.
+  const last = { origin: replica.origin, seq: replica.seq + tx.drafts.size };
+  const vector = withDot(vectorOf(replica), last);
+  const behind = membership.peers.filter((peer) => {
+    const seen = rounds.seenBy(peer) ?? EMPTY_VECTOR;
+    return peer === (to ?? peer) && hasNewsOf(membership.self.node, vector, seen);
+  });
+  if (behind.length === 0) return done({ left });
+  if (now.monoMs >= untilMonoMs || !behind.some((peer) => rounds.isReachable(peer))) {
+    return done({ left, lacking: behind.map((peer) => membership.urlOf(peer)) });
+  }
+  // A barrier syncs at once, even from a passive node. Its end may wait for another peer, so poll.
+  tx.gossip({ kind: 'want-barrier' });
+  return { key: gossip.nextBarrier, ms: LIMITS.waitCheckMs };
+}
+
+function releaseAll(tx: Transaction): number {
+  const own = tx.node.leases!.own.filter(({ kind }) => kind !== 'authorization');
+  const released = tx
+    .records(own.slice(0, LIMITS.leftAtOnce))
+    .filter((record) => record && release(tx, record));
+  const { log } = logOf(tx.node) ?? {};
+  if (log !== undefined) log.awayMonoMs = tx.now.monoMs + LIMITS.awayMs;
+  return released.length;
+}
