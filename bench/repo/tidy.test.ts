@@ -26,7 +26,7 @@ const MAY_IMPORT: { readonly [F in Folder]: readonly Folder[] } = {
  * folder itself.
  */
 const ROOMS: { readonly [top: string]: string } = {
-  core: 'host . ca revocation notifications audit acme operators issuance-log cluster object web contract runtime gossip lease crdt lib',
+  core: 'host . kv ca revocation notifications audit acme operators issuance-log cluster object web contract runtime gossip lease crdt lib',
   io: 'driver store channel identity config validate config/setting files crypto .',
   server: '. cli console welcome http admin jobs records node peer issuance-log ca x509 host',
   sim: 'cli viewer mutants scenario . trace invariant check actor world plan exhaustive lib',

@@ -3,9 +3,9 @@
 // Invariant: whoever answers has both parts of the token; mails may come twice, and are answered twice.
 // Never here: how a mail gets lost (internet.ts).
 
-import type { MailReplyCommand } from '../../core/acme/mail-reply.ts';
 import type { ValidationRequest } from '../../core/contract/validation.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
+import type { Command } from '../../core/modules.ts';
 import { SECOND } from '../lib/clock.ts';
 import { stream } from '../lib/prng.ts';
 import type { World } from '../world/world.ts';
@@ -70,7 +70,7 @@ export class Post {
     });
   }
 
-  #handOver(at: number, reply: MailReplyCommand): void {
+  #handOver(at: number, reply: Extract<Command, { kind: 'mail-reply' }>): void {
     const world = this.#world;
     const { index } = world.cluster[at % world.cluster.length]!;
     this.#underWay++;

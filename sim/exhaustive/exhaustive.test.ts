@@ -70,7 +70,7 @@ test('a tombstone that is purged without a trace is found', () => {
     {
       purge: (state, records, nowMs, ttlMs) => {
         const purged = SOUND.purge(state, records, nowMs, ttlMs);
-        return { ...purged, state: { ...purged.state, floor: state.floor } };
+        return { ...purged, state: { ...purged.state, gcWatermark: state.gcWatermark } };
       },
     },
     world('purged before everybody'),

@@ -226,12 +226,13 @@ function order(a: RecordKey, b: RecordKey): number {
 
 /** Everything that can make a difference to what a node does next. */
 function nodeText(replica: ReplicaState, records: ReadonlyMap<string, Record>): string {
-  const { origin, seq, seen, floor, ahead, digest, peerDay, boot, generation, chains } = replica;
+  const { origin, seq, seen, gcWatermark, ahead, digest, peerDay, boot, generation, chains } =
+    replica;
   const rows = [...records.values()].sort(order).map((record) => {
     return [record.kind, record.id, record.dot.origin, record.dot.seq, record.fields];
   });
   const pulls = [...replica.pulls].sort(([a], [b]) => compareText(a, b)).map(plain);
-  const vectors = [seen, floor, ahead, digest.sums].map(sortedEntries);
+  const vectors = [seen, gcWatermark, ahead, digest.sums].map(sortedEntries);
   return JSON.stringify([
     [origin, seq, digest.horizonDay, peerDay, boot, generation, chains],
     vectors,

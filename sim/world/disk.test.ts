@@ -3,6 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { meets, type Selection } from '../../core/crdt/columns.ts';
 import { keyText, type Record } from '../../core/crdt/record.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import { Disk } from './disk.ts';
 
 const NONE = { records: [], forget: [], metadata: new Map<string, string | null>() };
@@ -40,7 +41,11 @@ const selection = fc.record(
 /** A table without any index, as the contract has it. */
 function scan(rows: ReadonlyMap<string, Record>, wanted: Selection): readonly Record[] {
   const found = [...rows.values()].filter((row) => {
-    return meets(row, wanted) && row.id > (wanted.afterId ?? '');
+    return (
+      row.kind === wanted.kind &&
+      meets(SCHEMA.columnsOf(row), wanted) &&
+      row.id > (wanted.afterId ?? '')
+    );
   });
   return found.sort((a, b) => (a.id < b.id ? -1 : 1)).slice(0, wanted.limit);
 }

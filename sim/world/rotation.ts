@@ -39,7 +39,7 @@ export class Rotation {
   }
 
   /** `afterMs`: the creation time of a later key that a peer knows, in Unix ms. */
-  run(answered: Answered, afterMs: number = 0): void {
+  run(answered: Answered<Result>, afterMs: number = 0): void {
     if (this.#answered !== undefined) {
       const message = 'a key rotation is already in progress';
       answered(refusal('rotation_pending', message, 'wait for it to finish'));

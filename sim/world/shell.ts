@@ -205,7 +205,7 @@ export class Process {
   #replaceOutdatedKey(knownMs: number): void {
     this.#later(TURN_US, () => {
       this.#rotation.run((response) => {
-        if (response?.status !== 200) return;
+        if (!response?.ok) return;
         this.#env.mark('a restored node got another key', this.#machine.index);
       }, knownMs);
     });
