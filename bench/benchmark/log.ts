@@ -16,7 +16,6 @@ import type { Record } from '../../core/crdt/record.ts';
 import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
 import { issuerOf } from '../../core/gossip/descriptor.ts';
 import { inclusionProof } from '../../core/issuance-log/proof.ts';
-import type { LogStatus } from '../../core/issuance-log/status.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { Node } from '../../core/node.ts';
 import { POLICY, PRIMITIVES } from '../../core/testing/rig.ts';
@@ -148,8 +147,8 @@ async function read(file: string, count: number, say: (line: string) => void): P
 /** Whether it still looks for certificates that the log lacks; it begins to some moments after a start. */
 async function isCounting(driver: Driver): Promise<boolean> {
   await sleep(SETTLE_MS);
-  const answer = await driver.administer({ kind: 'log-status' });
-  return answer?.status !== 200 || (JSON.parse(answer.body as string) as LogStatus).isCounting;
+  const answer = await driver.command({ kind: 'log-status' });
+  return !answer?.ok || answer.value.isCounting;
 }
 
 function start(store: Store, replica: ReplicaState, fail: (error: unknown) => void): Driver {
@@ -188,7 +187,7 @@ function start(store: Store, replica: ReplicaState, fail: (error: unknown) => vo
 async function issue(driver: Driver, number: number): Promise<void> {
   const { ca, order, identifiers, ...issued } = madeOf(number);
   const serial = serialOf(number);
-  await driver.administer({
+  await driver.command({
     kind: 'own-certificate',
     ca,
     order,

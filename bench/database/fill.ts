@@ -7,7 +7,8 @@ import type { KeyedHash } from '../../core/crdt/digest.ts';
 import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { SCHEMA } from '../../core/modules.ts';
-import { recordOf, rowOf, termRowsOf } from '../../io/store/row.ts';
+import { recordOf, termRowsOf } from '../../io/store/row.ts';
+import { rowOf } from '../../io/store/row-of.ts';
 import { connectSqlite, type SqliteConnection } from '../../io/store/sql/sqlite-driver.ts';
 import { type Models, populate } from './population.ts';
 

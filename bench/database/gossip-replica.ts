@@ -23,7 +23,8 @@ import { SCHEMA } from '../../core/modules.ts';
 import type { Channel } from '../../io/channel/channel.ts';
 import { openChannel } from '../../io/channel/open-channel.ts';
 import { makeNodeKeys } from '../../io/identity/node-keys.ts';
-import { recordOf, rowOf, termRowsOf } from '../../io/store/row.ts';
+import { recordOf, termRowsOf } from '../../io/store/row.ts';
+import { rowOf } from '../../io/store/row-of.ts';
 import { SqliteDatabase } from '../../io/store/sql/sqlite-database.ts';
 import { PAGE } from '../../server/node/cluster-options.ts';
 

@@ -2,8 +2,7 @@
 // and Node's timers to the callback ports of core/host, and offers promises to the server.
 // Ordering and durability rules belong in core/runtime and core/host, which the simulator runs too.
 
-import { responseOf } from '../../core/contract/admin-response.ts';
-import type { Effect, EffectOf, Relayed, WebResponse } from '../../core/contract/effect.ts';
+import type { Effect, EffectOf, Relayed } from '../../core/contract/effect.ts';
 import type { Unanswered, Via, WebRequest } from '../../core/contract/input.ts';
 import type { IssueAnswer, IssueRequest } from '../../core/contract/issuance.ts';
 import type { LogOrder, SignedLog } from '../../core/contract/log.ts';
@@ -131,11 +130,6 @@ export class Driver {
   /** Runs an admin command for operator `by`. Undefined if the node stopped first. */
   command<C extends Command>(command: C, by?: string): Promise<ResultOf<C> | undefined> {
     return new Promise((resolve) => this.#host.command(command, resolve, by));
-  }
-
-  async administer(command: Command, by?: string): Promise<WebResponse | undefined> {
-    const result = await this.command(command, by);
-    return result && responseOf(result);
   }
 
   submit(input: Input): void {

@@ -8,6 +8,7 @@
 import { createHash } from 'node:crypto';
 import type { NodeOptions } from '../../core/contract/akamu.ts';
 import type { Effect } from '../../core/contract/effect.ts';
+import type { ReplicaState } from '../../core/crdt/replica.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { Input } from '../../core/modules.ts';
 
@@ -50,9 +51,12 @@ export function readRecordingLine(text: string): RecordingLine {
 }
 
 /** The options of a node without its keys; their names and lengths stay. */
-export function withoutKeys({ nonces, policy, ...rest }: Making): Making {
+export function withoutKeys({ nonces, policy, replica, ...rest }: Making): Making {
+  // Callers may pass a whole ReplicaState. Its schema is code, and the Node supplies its own.
+  const { schema: _, ...stored } = replica as ReplicaState;
   return {
     ...rest,
+    replica: stored,
     nonces: { ...nonces, key: new Uint8Array() },
     sealingKey: new Uint8Array(),
     policy: withoutSecrets(policy),

@@ -7,7 +7,8 @@ import { meets, type Selection } from '../../core/crdt/columns.ts';
 import type { Record, RecordKey } from '../../core/crdt/record.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import type { Loaded } from '../../core/runtime/contract.ts';
-import { isSatisfiable, recordOf, requireKey, requireLimit, requireMeta, rowOf } from './row.ts';
+import { isSatisfiable, recordOf, requireKey, requireLimit, requireMeta } from './row.ts';
+import { rowOf } from './row-of.ts';
 import {
   type Batch,
   type Query,

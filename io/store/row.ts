@@ -1,12 +1,9 @@
 // A record as one row of a table, the same for every database: its key, its dot, five columns to
 // select by, and its fields as JSON text.
-// Invariant: a row that was made here can be stored by every adapter; recordOf(rowOf(r)) equals r.
+// The SQLite worker threads load this file, so it must not import the core's modules (see row-of.ts).
 
-import { takeFieldsText } from '../../core/crdt/canonical.ts';
 import type { Selection } from '../../core/crdt/columns.ts';
 import type { Record, RecordKey } from '../../core/crdt/record.ts';
-import { assert } from '../../core/lib/assert.ts';
-import { SCHEMA } from '../../core/modules.ts';
 import { mayDropTerms, searchTermsOf } from '../../core/object/search-terms.ts';
 import { StoreError } from './store.ts';
 
@@ -43,36 +40,12 @@ export const KEY_LIMITS = {
  * in. The row repeats some of them in its columns, and MariaDB takes 16 MiB at once.
  */
 export const MAX_FIELDS_BYTES = 6_291_456;
-// JSON writes a control character as six bytes, and nothing as more.
-assert(6 * SCHEMA.maxFieldsSize <= MAX_FIELDS_BYTES, 'what the core lets in can be stored');
 
 /** Most records a page may ask for. */
 export const MAX_PAGE_RECORDS = 10_000;
 
 // NUL cannot be stored as text by PostgreSQL, a lone surrogate has no UTF-8.
 const UNSTORABLE = /[\0\ud800-\udfff]/u;
-
-/** The row of a record. Throws `refused` when no database could hold it under its key. */
-export function rowOf(record: Record): Row {
-  const { kind, id, dot, fields } = record;
-  requireKey(record);
-  requireText('origin', dot.origin, KEY_LIMITS.originBytes);
-  if (!Number.isSafeInteger(dot.seq) || dot.seq < 0) refuse(`seq ${dot.seq} of ${kind} ${id}`);
-  const text = takeFieldsText(fields);
-  requireSize(`the fields of ${kind} ${id}`, text);
-  const { owner, name, state, expiresMs } = SCHEMA.columnsOf(record);
-  return [
-    kind,
-    id,
-    dot.origin,
-    dot.seq,
-    columnText(owner),
-    columnText(name),
-    columnText(state),
-    expiresMs ?? null,
-    text,
-  ];
-}
 
 /** The columns of table `search_terms`. */
 export type TermRow = readonly [term: string, atMs: number, id: string];
@@ -162,26 +135,18 @@ export function isSatisfiable({ kind, owner, name, state }: Selection): boolean 
   return [kind, owner, name, state].every((text) => text === undefined || isStorable(text));
 }
 
-/**
- * A column only serves selecting. Text that a database cannot hold is left out of the column, not
- * refused: a peer may send any field, and must not be able to stop this node with one.
- */
-function columnText(text: string | undefined): string | null {
-  return text === undefined || UNSTORABLE.test(text) ? null : text;
-}
-
-function requireText(what: string, text: string, maxBytes: number): void {
+export function requireText(what: string, text: string, maxBytes: number): void {
   const fits = text.length * 3 <= maxBytes || Buffer.byteLength(text) <= maxBytes;
   if (text.length === 0 || !fits || UNSTORABLE.test(text)) {
     refuse(`${what} ${JSON.stringify(text.slice(0, 80))}`);
   }
 }
 
-function requireSize(what: string, text: string): void {
+export function requireSize(what: string, text: string): void {
   if (text.length * 3 <= MAX_FIELDS_BYTES || Buffer.byteLength(text) <= MAX_FIELDS_BYTES) return;
   refuse(`${what}: ${text.length} characters`);
 }
 
-function refuse(what: string): never {
+export function refuse(what: string): never {
   throw new StoreError('refused', what);
 }

@@ -2,11 +2,11 @@
 // Invariant: whether it makes sense, the core says. Never here: secrets of keys, but of one that is just being made.
 
 import { randomBytes } from 'node:crypto';
+import { done } from '../../core/runtime/result.ts';
 import { findAccounts, showAccount } from '../records/accounts.ts';
 import { findBindings } from '../records/bindings.ts';
 import { PAGE_ITEMS } from '../records/find.ts';
 import { ACCOUNT_STATES } from '../records/states.ts';
-import { json } from './answer.ts';
 import { type Route, route } from './route.ts';
 import {
   ACCOUNT_DETAILS,
@@ -71,7 +71,7 @@ export const ACCOUNT_ROUTES: readonly Route[] = [
     least: 'administrator',
     does: 'Deactivate an account permanently. Its certificates stay valid.',
     returns: DEACTIVATED_ACCOUNT,
-    run: ({ node, params }) => node.administer({ kind: 'deactivate', account: params.account }),
+    run: ({ node, params }) => node.command({ kind: 'deactivate', account: params.account }),
   }),
   route({
     method: 'GET',
@@ -116,9 +116,8 @@ export const ACCOUNT_ROUTES: readonly Route[] = [
     run: async ({ node, body }) => {
       const { kid = randomBytes(9).toString('base64url'), shared: isShared = false } = body;
       const secret = randomBytes(SECRET_BYTES).toString('base64url');
-      const answer = await node.administer({ kind: 'create-eab', kid, secret, isShared });
-      if (answer?.status !== 200) return answer;
-      return json(200, { ...JSON.parse(answer.body as string), secret });
+      const answer = await node.command({ kind: 'create-eab', kid, secret, isShared });
+      return answer?.ok ? done({ ...answer.value, secret }) : answer;
     },
   }),
   route({
@@ -127,6 +126,6 @@ export const ACCOUNT_ROUTES: readonly Route[] = [
     least: 'ca_operations',
     does: 'Revoke an EAB key permanently. Accounts already created with it keep working.',
     returns: REVOKED_EAB_KEY,
-    run: ({ node, params }) => node.administer({ kind: 'revoke-eab', kid: params.kid }),
+    run: ({ node, params }) => node.command({ kind: 'revoke-eab', kid: params.kid }),
   }),
 ];

@@ -1,12 +1,12 @@
-// Answers to operators that the server makes itself; those of the core are made in
-// core/runtime/result.ts. Invariant: no cache keeps any of them.
+// The return value of an admin route's handler, and its rendering as an HTTP response.
 
+import { responseOf } from '../../core/contract/admin-response.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';
+import type { Result } from '../../core/runtime/result.ts';
 
-export function json(status: number, value: object): WebResponse {
-  const headers = [
-    ['Content-Type', 'application/json'],
-    ['Cache-Control', 'no-store'],
-  ] as const;
-  return { status, headers, body: `${JSON.stringify(value)}\n`, route: 'admin' };
+/** Usually a result. A handler that sets a cookie or sends a file builds its own response. */
+export type Answer = Result | WebResponse;
+
+export function rendered(answer: Answer): WebResponse {
+  return 'ok' in answer ? responseOf(answer) : answer;
 }

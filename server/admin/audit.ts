@@ -1,8 +1,8 @@
 // What operators can ask about the audit log. Invariant: nobody can change it here.
 // Never here: what gets into it (server/node/audit-log.ts).
 
+import { done } from '../../core/runtime/result.ts';
 import { auditChain, findAudit, headsOf } from '../records/audit.ts';
-import { json } from './answer.ts';
 import { type Route, route } from './route.ts';
 import { AUDIT_CHAIN, AUDIT_CHAINS, AUDIT_ENTRY_PAGE } from './schemas/audit.ts';
 import { found, PAGING, pagingIn, timeIn } from './search.ts';
@@ -50,7 +50,7 @@ export const AUDIT_ROUTES: readonly Route[] = [
     returns: AUDIT_CHAINS,
     run: async ({ server }) => {
       const heads = await headsOf(server.reader);
-      return json(200, {
+      return done({
         chains: heads.map(({ node, page: { first, lines } }) => {
           return { node, last: first + lines.length - 1 };
         }),

@@ -1,9 +1,8 @@
 // The routes that describe the CAs of this node. They need no running node and no database.
 // Invariant: to an operator who is limited to some CAs, the others look as if they did not exist.
 
-import { refusal } from '../../core/runtime/result.ts';
+import { done, refusal } from '../../core/runtime/result.ts';
 import { type CaDetails, describeCas } from '../records/authorities.ts';
-import { json } from './answer.ts';
 import { type Caller, type Route, route, type ServerSide } from './route.ts';
 import { CA, CAS } from './schemas/ca.ts';
 
@@ -19,7 +18,7 @@ export const AUTHORITY_ROUTES: readonly Route[] = [
     isByCa: true,
     does: 'List the CAs, the default CA first.',
     returns: CAS,
-    run: async ({ server, who }) => json(200, { items: visibleTo(who, server) } satisfies CaList),
+    run: async ({ server, who }) => done({ items: visibleTo(who, server) } satisfies CaList),
   }),
   route({
     method: 'GET',
@@ -31,7 +30,7 @@ export const AUTHORITY_ROUTES: readonly Route[] = [
     run: async ({ server, who, params }) => {
       const ca = visibleTo(who, server).find(({ id }) => id === params.ca);
       return ca
-        ? json(200, ca)
+        ? done(ca)
         : refusal('not_found', 'CA not found', 'list the CAs with: akamu status');
     },
   }),

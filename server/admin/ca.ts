@@ -11,7 +11,7 @@ export const CA_ROUTES: readonly Route[] = [
     least: 'ca_operations',
     does: 'List the certificates and root CRLs added to a CA since it was created.',
     returns: CA_FILES,
-    run: ({ node, params }) => node.administer({ kind: 'ca-files', ca: params.ca }),
+    run: ({ node, params }) => node.command({ kind: 'ca-files', ca: params.ca }),
   }),
   route({
     method: 'POST',
@@ -35,6 +35,6 @@ export const CA_ROUTES: readonly Route[] = [
       },
     },
     // Whether the certificate above has signed it is found out when the CA is opened with it.
-    run: ({ node, params, body }) => node.administer({ kind: 'add-ca-file', ...params, ...body }),
+    run: ({ node, params, body }) => node.command({ kind: 'add-ca-file', ...params, ...body }),
   }),
 ];

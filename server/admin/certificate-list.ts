@@ -1,7 +1,6 @@
 // The answer to a certificate search: a page of JSON, optionally with a total, or a CSV file.
 // Invariant: the caller's CAs are part of the search, so they apply to every form of the answer.
 
-import type { WebResponse } from '../../core/contract/effect.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import { type Export, exportCertificates, MAX_EXPORTED } from '../records/certificate-export.ts';
 import { countCertificates, type Total } from '../records/certificate-total.ts';
@@ -13,6 +12,7 @@ import {
 import type { Page } from '../records/find.ts';
 import { type WithRequester, withRequesters } from '../records/requesters.ts';
 import { CERTIFICATE_SOURCES } from '../records/states.ts';
+import type { Answer } from './answer.ts';
 import { found } from './search.ts';
 
 export interface CertificateList extends Page<WithRequester<CertificateItem>> {
@@ -63,7 +63,7 @@ export const LIST_OPTIONS: {
 
 type Request = CertificateSearch & { readonly format?: 'json' | 'csv'; readonly total?: boolean };
 
-export function listCertificates(reader: Reader, request: Request): Promise<WebResponse> {
+export function listCertificates(reader: Reader, request: Request): Promise<Answer> {
   const { format, total = false, ...search } = request;
   if (format === 'csv') return download(exportCertificates(reader, search, Date.now()));
   return found(list(reader, search, total, Date.now()));
@@ -84,7 +84,7 @@ async function list(
   return { ...page, total: await countCertificates(reader, search, nowMs) };
 }
 
-async function download(exporting: Promise<Export>): Promise<WebResponse> {
+async function download(exporting: Promise<Export>): Promise<Answer> {
   const file = await exporting.catch(() => undefined);
   // Reports the failure as any other search does.
   if (file === undefined) return found(exporting);

@@ -1,7 +1,7 @@
 // What operators can ask about certificates. Invariant: whether it makes sense, the core says.
 
-import type { WebResponse } from '../../core/contract/effect.ts';
 import { isWithin } from '../../core/contract/role.ts';
+import type { Refusal } from '../../core/runtime/result.ts';
 import { showCertificate } from '../records/certificates.ts';
 import { withRequester } from '../records/requesters.ts';
 import { CERTIFICATE_STATES } from '../records/states.ts';
@@ -12,7 +12,7 @@ import {
   CERTIFICATE_LIST,
   REVOKED_CERTIFICATE,
 } from './schemas/certificates.ts';
-import { found, PAGING, pagingIn, timeIn } from './search.ts';
+import { found, notFound, PAGING, pagingIn, timeIn } from './search.ts';
 import { Mistake } from './shape.ts';
 
 const UNKNOWN = 'certificate not found';
@@ -124,7 +124,7 @@ export const CERTIFICATE_ROUTES: readonly Route[] = [
     does: 'Get a certificate.',
     returns: CERTIFICATE_DETAILS,
     run: async ({ who: { cas }, params, server }) => {
-      const missing = await found(Promise.resolve(undefined), UNKNOWN);
+      const missing = notFound(UNKNOWN);
       const look = showCertificate(server.reader, params.serial, Date.now(), cas);
       return found(
         look.then((shown) => withRequester(server.reader, within(cas, shown, missing), cas)),
@@ -153,8 +153,8 @@ export const CERTIFICATE_ROUTES: readonly Route[] = [
       },
     },
     run: async ({ who: { cas }, node, server, body }) => {
-      const answer = await node.administer({ kind: 'revoke', ...body, ...(cas && { cas }) });
-      if (cas !== undefined && answer?.status === 404) {
+      const answer = await node.command({ kind: 'revoke', ...body, ...(cas && { cas }) });
+      if (cas !== undefined && answer?.ok === false && answer.code === 'not_found') {
         const look = showCertificate(server.reader, body.serial, Date.now(), cas);
         within(cas, await look.catch(() => undefined), answer);
       }
@@ -167,7 +167,7 @@ export const CERTIFICATE_ROUTES: readonly Route[] = [
 function within<T extends { readonly ca: string }>(
   cas: readonly string[] | undefined,
   shown: T | undefined,
-  answer: WebResponse,
+  answer: Refusal,
 ): T | undefined {
   if (shown !== undefined && !isWithin(cas, shown.ca)) throw new Beyond(answer);
   return shown;

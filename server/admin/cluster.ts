@@ -2,14 +2,13 @@
 // Invariant: whoever asks one node hears of all.
 
 import { SINGLE_NODE } from '../../core/cluster/commands.ts';
-import type { WebResponse } from '../../core/contract/effect.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
-import { refusal } from '../../core/runtime/result.ts';
+import type { ValueOf } from '../../core/modules.ts';
+import { done, refusal } from '../../core/runtime/result.ts';
 import type { GossipConfig } from '../../io/config/index.ts';
 import { readDescriptor } from '../../io/identity/descriptor.ts';
 import { NODE_ID } from '../../io/identity/node-id.ts';
 import type { OperatorSide } from '../node/engine.ts';
-import { json } from './answer.ts';
 import { type Route, route } from './route.ts';
 import { CLUSTER_STATUS, MEMBERSHIP, NODE_IDENTITY } from './schemas/cluster.ts';
 import { Mistake } from './shape.ts';
@@ -29,10 +28,10 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     tokenless: 'also while joining',
     does: 'Get the cluster status as seen from this node.',
     returns: CLUSTER_STATUS,
-    run: async ({ node: { administer, cluster }, server }) => {
-      const answer = await administer({ kind: 'status' });
-      return answer && cluster
-        ? withReasons(answer, cluster.calls, server.config().gossip)
+    run: async ({ node: { command, cluster }, server }) => {
+      const answer = await command({ kind: 'status' });
+      return answer?.ok && cluster
+        ? done(withReasons(answer.value, cluster.calls, server.config().gossip))
         : answer;
     },
   }),
@@ -44,7 +43,7 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     does: "Get this node's ID, URL and public keys.",
     returns: NODE_IDENTITY,
     run: async ({ node: { cluster } }) => {
-      return cluster === undefined ? SINGLE_NODE : json(200, cluster.descriptor);
+      return cluster === undefined ? SINGLE_NODE : done(cluster.descriptor);
     },
   }),
   route({
@@ -70,7 +69,7 @@ export const CLUSTER_ROUTES: readonly Route[] = [
       },
     },
     run: async ({ node, body }) => {
-      return node.administer({ kind: 'register', descriptor: descriptorIn(body) });
+      return node.command({ kind: 'register', descriptor: descriptorIn(body) });
     },
   }),
   route({
@@ -93,7 +92,7 @@ export const CLUSTER_ROUTES: readonly Route[] = [
         throw new Mistake('invalid node ID', 'check the ID with: akamu cluster status');
       }
       if (force !== true && (await isThere(side, node))) return IS_THERE;
-      return side.administer({ kind: 'remove', node });
+      return side.command({ kind: 'remove', node });
     },
   }),
   route({
@@ -116,11 +115,10 @@ function descriptorIn(body: object): NodeDescriptor {
 }
 
 /** Whether a member answers where it is called: asked now, since the last exchange may be long ago. */
-async function isThere({ administer, cluster }: OperatorSide, node: string): Promise<boolean> {
-  const answer = cluster && (await administer({ kind: 'status' }));
-  if (answer?.status !== 200 || typeof answer.body !== 'string') return false;
-  const { members } = JSON.parse(answer.body) as { members: readonly NodeDescriptor[] };
-  const url = members.find((member) => member.node === node)?.url;
+async function isThere({ command, cluster }: OperatorSide, node: string): Promise<boolean> {
+  const answer = cluster && (await command({ kind: 'status' }));
+  if (!answer?.ok) return false;
+  const url = answer.value.members.find((member) => member.node === node)?.url;
   if (url === undefined) return false;
   const found = await cluster?.calls.whoIs(url).catch(() => undefined);
   return found?.node === node;
@@ -131,21 +129,10 @@ async function isThere({ administer, cluster }: OperatorSide, node: string): Pro
  * clocks are off is added here, whether a sync is overdue, and what is wrong at a URL.
  */
 function withReasons(
-  answer: WebResponse,
+  status: ValueOf<'status'>,
   { skewSecs, fault, reasons }: NonNullable<OperatorSide['cluster']>['calls'],
   gossip: GossipConfig | undefined,
-): WebResponse {
-  if (answer.status !== 200 || typeof answer.body !== 'string') return answer;
-  const status = JSON.parse(answer.body) as {
-    readonly url: string;
-    readonly strangers: readonly string[];
-    readonly members: readonly {
-      node: string;
-      url: string;
-      reachable: boolean | null;
-      lastExchangeMs: number | null;
-    }[];
-  };
+): object {
   const members = status.members.map((member) => {
     const syncOverdue =
       gossip !== undefined && isSyncOverdue(member.lastExchangeMs, status.members.length, gossip);
@@ -155,6 +142,5 @@ function withReasons(
   const urls = [status.url, ...status.strangers, ...away.map(({ url }) => url)];
   const known = urls.flatMap((url) => (reasons.has(url) ? [[url, reasons.get(url)]] : []));
   const readiness = fault === undefined ? {} : { ready: false, reason: fault };
-  const shown = { ...status, ...readiness, members, reasons: Object.fromEntries(known) };
-  return { ...answer, body: `${JSON.stringify(shown)}\n` };
+  return { ...status, ...readiness, members, reasons: Object.fromEntries(known) };
 }

@@ -29,8 +29,8 @@ test('the API and the console reveal nothing about certificates of other CAs', a
     const { text, operator, credential } = newToken();
     const command = { kind: 'create-operator', operator, name, role, credential } as const;
     const view = node.engine.operator() as OperatorSide;
-    const answer = await view.administer({ ...command, ...(cas && { cas }) });
-    assert.is(answer?.status, 200, String(answer?.body));
+    const answer = await view.command({ ...command, ...(cas && { cas }) });
+    assert.ok(answer?.ok, JSON.stringify(answer));
     return text;
   };
   try {

@@ -5,11 +5,11 @@
 import type { Record } from '../../core/crdt/record.ts';
 import { FORMAT } from '../../core/issuance-log/format.ts';
 import { serialOf } from '../../core/issuance-log/rows.ts';
-import type { LogStatus as NodeLogStatus } from '../../core/issuance-log/status.ts';
 import { entryHash } from '../../core/issuance-log/tree-hash.ts';
 import { toBase64 } from '../../core/lib/bytes.ts';
+import type { ValueOf } from '../../core/modules.ts';
 import { certificateSpec } from '../../core/object/records.ts';
-import { refusal } from '../../core/runtime/result.ts';
+import { done, refusal } from '../../core/runtime/result.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import type { LogReader } from '../../io/store/log-reader.ts';
 import type { Reader } from '../../io/store/reader.ts';
@@ -19,7 +19,6 @@ import { readNote } from '../issuance-log/note.ts';
 import { widthIn } from '../issuance-log/resources.ts';
 import { findCertificates, serialIn } from '../records/certificates.ts';
 import { attempt } from '../x509/refusal.ts';
-import { json } from './answer.ts';
 import { type Route, route, type ServerSide } from './route.ts';
 import {
   type KnownCertificate,
@@ -53,10 +52,10 @@ export const LOG_ROUTES: readonly Route[] = [
       },
     },
     run: async ({ node, server, query: { find } }) => {
-      if (node.log === undefined) return json(200, { isOn: false, fault: node.logFault ?? null });
-      const answer = await node.administer({ kind: 'log-status' });
-      if (answer?.status !== 200) return answer;
-      return found(showLog(node.log, JSON.parse(String(answer.body)), server, find));
+      if (node.log === undefined) return done({ isOn: false, fault: node.logFault ?? null });
+      const answer = await node.command({ kind: 'log-status' });
+      if (!answer?.ok) return answer;
+      return found(showLog(node.log, answer.value, server, find));
     },
   }),
   route({
@@ -77,7 +76,7 @@ export const LOG_ROUTES: readonly Route[] = [
       const selection = { kind: 'certificate', limit: PAGE } as const;
       const page = await records.select(after ? { ...selection, afterId: after } : selection);
       const last = page.length < PAGE ? null : page.at(-1)!.id;
-      return json(200, { certificates: page.flatMap(knownCertificate), last });
+      return done({ certificates: page.flatMap(knownCertificate), last });
     },
   }),
   route({
@@ -104,14 +103,14 @@ export const LOG_ROUTES: readonly Route[] = [
         const der = found[at]?.fields['made'] ? certificateSpec(found[at]).der : null;
         return { serial: serials[at]!, der, entry: toBase64(entry) };
       });
-      return json(200, { size, entries });
+      return done({ size, entries });
     },
   }),
 ];
 
 async function showLog(
   log: LogReader,
-  standing: NodeLogStatus,
+  standing: ValueOf<'log-status'>,
   { reader, cosigners }: Pick<ServerSide, 'reader' | 'cosigners'>,
   find: string | undefined,
 ): Promise<LogStatus> {

@@ -1,8 +1,7 @@
 // What mail servers hand over: answers to the mails of this CA (RFC 8823). Invariant: nothing that the
 // mail says of itself is believed without a proof. Never here: the proof (io/validate/mail-answer.ts).
 
-import { refusal } from '../../core/runtime/result.ts';
-import { json } from './answer.ts';
+import { done, refusal } from '../../core/runtime/result.ts';
 import { type Route, route } from './route.ts';
 import { MAIL_REPLY_RESULT } from './schemas/orders.ts';
 import { Mistake } from './shape.ts';
@@ -32,10 +31,10 @@ export const MAIL_ROUTES: readonly Route[] = [
       if (bytes.length === 0)
         throw new Mistake('"mail" is empty or not base64', 'send the raw email in base64');
       const answer = await server.readMailAnswer(bytes);
-      if (answer.ok) return node.administer({ kind: 'mail-reply', ...answer.value });
+      if (answer.ok) return node.command({ kind: 'mail-reply', ...answer.value });
       if (answer.mayPass)
         return refusal('unavailable', answer.reason, 'submit the email again later');
-      return json(200, { proven: false, detail: answer.reason });
+      return done({ proven: false, detail: answer.reason });
     },
   }),
 ];

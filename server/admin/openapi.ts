@@ -2,7 +2,7 @@
 // Invariant: everything in it comes from the route table and the schemas that the routes name.
 // Response schemas allow unknown members, so that generated clients survive an upgrade.
 
-import { json } from './answer.ts';
+import { done } from '../../core/runtime/result.ts';
 import { type Route, route } from './route.ts';
 import { map, type Returns, type Schema } from './schema.ts';
 import { ERROR } from './schemas/server.ts';
@@ -38,7 +38,7 @@ export function descriptionRoutes(routes: () => readonly Route[]): readonly Rout
       least: 'nobody',
       does: 'Get the OpenAPI description of the admin API.',
       returns: map(true, 'An OpenAPI 3.1 document.'),
-      run: async () => json(200, openApi(routes())),
+      run: async () => done(openApi(routes())),
     }),
   ];
 }

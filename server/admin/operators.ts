@@ -1,9 +1,9 @@
 // What operators can ask about operators. Invariant: a token is made here, shown once in the answer,
 // and forgotten. Never here: who is one (core/operators).
 
-import type { WebResponse } from '../../core/contract/effect.ts';
 import { LOG_CA } from '../../core/contract/log.ts';
 import { ROLES } from '../../core/contract/role.ts';
+import { done, type Result } from '../../core/runtime/result.ts';
 import type { Config } from '../../io/config/index.ts';
 import { type Route, route } from './route.ts';
 import {
@@ -42,7 +42,7 @@ export const OPERATOR_ROUTES: readonly Route[] = [
     least: 'administrator',
     does: 'List operators, including disabled ones.',
     returns: OPERATORS,
-    run: ({ node }) => node.administer({ kind: 'operators' }),
+    run: ({ node }) => node.command({ kind: 'operators' }),
   }),
   route({
     method: 'POST',
@@ -69,7 +69,7 @@ export const OPERATOR_ROUTES: readonly Route[] = [
         ...(cas !== undefined && { cas: knownCas(cas, server.config()) }),
       };
       const command = { kind: 'create-operator', operator, name, role, credential } as const;
-      return withToken(await node.administer({ ...command, ...more }), text);
+      return withToken(await node.command({ ...command, ...more }), text);
     },
   }),
   route({
@@ -80,7 +80,7 @@ export const OPERATOR_ROUTES: readonly Route[] = [
     returns: OPERATOR,
     body: { role: { ...ROLE, optional: true }, cas: CAS, certificate: CERTIFICATE },
     run: ({ node, server, params, body: { role, cas, certificate } }) => {
-      return node.administer({
+      return node.command({
         ...{ kind: 'change-operator', operator: params.operator },
         ...(role !== undefined && { role }),
         ...(cas !== undefined && { cas: knownCas(cas, server.config()) }),
@@ -96,14 +96,14 @@ export const OPERATOR_ROUTES: readonly Route[] = [
     returns: OPERATOR_WITH_TOKEN,
     run: async ({ node, params }) => {
       // The token names its operator by id, and he may have been given by name.
-      const answer = await node.administer({ kind: 'operators' });
-      if (answer?.status !== 200) return answer;
-      const { operators } = JSON.parse(answer.body as string) as { operators: readonly Listed[] };
+      const answer = await node.command({ kind: 'operators' });
+      if (!answer?.ok) return answer;
+      const { operators } = answer.value;
       const named = operators.filter(({ id, name }) => [id, name].includes(params.operator));
       const [only = { id: params.operator }] = named.length === 1 ? named : [];
       const { text, credential } = newToken(only.id);
       const command = { kind: 'change-operator', operator: only.id, credential } as const;
-      return withToken(await node.administer(command), text);
+      return withToken(await node.command(command), text);
     },
   }),
   route({
@@ -112,7 +112,7 @@ export const OPERATOR_ROUTES: readonly Route[] = [
     least: 'administrator',
     does: 'Disable an operator permanently. Their credentials stop working on every node.',
     returns: DISABLED_OPERATOR,
-    run: ({ node, params }) => node.administer({ kind: 'disable-operator', ...params }),
+    run: ({ node, params }) => node.command({ kind: 'disable-operator', ...params }),
   }),
   route({
     method: 'DELETE',
@@ -120,19 +120,12 @@ export const OPERATOR_ROUTES: readonly Route[] = [
     least: 'administrator',
     does: 'Delete an operator. The name can then be reused.',
     returns: OPERATOR,
-    run: ({ node, params }) => node.administer({ kind: 'delete-operator', ...params }),
+    run: ({ node, params }) => node.command({ kind: 'delete-operator', ...params }),
   }),
 ];
 
-interface Listed {
-  readonly id: string;
-  readonly name: string;
-}
-
-function withToken(answer: WebResponse | undefined, token: string): WebResponse | undefined {
-  if (answer?.status !== 200) return answer;
-  const body = { ...JSON.parse(answer.body as string), token };
-  return { ...answer, body: `${JSON.stringify(body)}\n` };
+function withToken(answer: Result | undefined, token: string): Result | undefined {
+  return answer?.ok ? done({ ...answer.value, token }) : answer;
 }
 
 /** None where all were named: he is not limited. */

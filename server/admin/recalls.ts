@@ -3,11 +3,9 @@
 // node on duty does (server/jobs/recalls.ts).
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { WebResponse } from '../../core/contract/effect.ts';
 import { LIMITS } from '../../core/contract/limits.ts';
-import { refusal } from '../../core/runtime/result.ts';
+import { done, type Result, refusal } from '../../core/runtime/result.ts';
 import { type Cursor, findRecalls, isRecall, recalledAfter } from '../records/recalls.ts';
-import { json } from './answer.ts';
 import { type Asked, type Route, route } from './route.ts';
 import { ENDED_RECALL, RECALLS, STARTED_RECALL } from './schemas/certificates.ts';
 import { found, timeIn } from './search.ts';
@@ -62,7 +60,7 @@ export const RECALL_ROUTES: readonly Route[] = [
     run: async ({ node, params, body }) => {
       const { serials, reason = 4, explanation, revokeAt, revokeReplaced } = body;
       const revokeMs = timeIn('revokeAt', revokeAt);
-      return node.administer({
+      return node.command({
         ...{ kind: 'recall', recall: params.recall, serials, reason },
         ...(explanation !== undefined && { explanationUrl: explanation }),
         ...(revokeMs !== undefined && { revokeMs }),
@@ -88,19 +86,19 @@ const PAUSES = 1;
 
 /** What a part of the work has brought: `next` is where the next one begins. */
 interface Ended {
-  readonly answer: WebResponse | undefined;
+  readonly answer: Result | undefined;
   readonly changed: number;
   readonly next?: Cursor | undefined;
 }
 
-async function end(asked: Asked<'recall'>): Promise<WebResponse | undefined> {
+async function end(asked: Asked<'recall'>): Promise<Result | undefined> {
   const { recall } = asked.params;
   if (!(await isRecall(asked.server.reader, recall))) return UNKNOWN;
   const { answer, changed, next } = await endFrom(asked, undefined, PATIENCE_MS);
-  if (answer?.status !== 200) return answer;
+  if (!answer?.ok) return answer;
   // Should it fail or the node die, the one on duty finishes it (server/jobs/recalls.ts).
   if (next !== undefined) void endFrom(asked, next).catch(() => {});
-  return json(200, { recall, changed, ...(next && { isEnding: true }) });
+  return done({ recall, changed, ...(next && { isEnding: true }) });
 }
 
 /** The first page is the one that ends it: from then on nothing of it is revoked. */
@@ -116,9 +114,9 @@ async function endFrom(
     const { records, next } = await recalledAfter(reader, cursor, Date.now(), recall);
     const serials = records.map(({ id }) => id);
     const isWhole = cursor === undefined && ({ isWhole: true } as const);
-    const answer = await node.administer({ kind: 'end-recall', recall, serials, ...isWhole });
-    if (answer?.status !== 200) return { answer, changed };
-    changed += (JSON.parse(answer.body as string) as { readonly changed: number }).changed;
+    const answer = await node.command({ kind: 'end-recall', recall, serials, ...isWhole });
+    if (!answer?.ok) return { answer, changed };
+    changed += answer.value.changed;
     if (next === undefined || performance.now() >= endMs) return { answer, changed, next };
     cursor = next;
     if (from !== undefined) await sleep(PAUSES * (performance.now() - startedMs));

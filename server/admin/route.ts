@@ -1,10 +1,9 @@
 // A row of the table of what operators can ask (routes.ts), and what its handler gets.
 // Invariant: a handler runs only for a caller whose role allows it, with values of the row's shapes.
 
-import type { WebResponse } from '../../core/contract/effect.ts';
 import { mayAct, type Role } from '../../core/contract/role.ts';
 import type { Tokenless } from '../../core/operators/tokenless.ts';
-import { refusal } from '../../core/runtime/result.ts';
+import { type Refusal, refusal } from '../../core/runtime/result.ts';
 import type { Config } from '../../io/config/index.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { SqliteInfo } from '../../io/store/store.ts';
@@ -15,6 +14,7 @@ import type { OperatorSide } from '../node/engine.ts';
 import type { Reloaded } from '../node/live-config.ts';
 import type { Authorities } from '../node/policy.ts';
 import type { StatisticsService } from '../records/statistics.ts';
+import type { Answer } from './answer.ts';
 import type { Returns } from './schema.ts';
 import type { Shape, Values } from './shape.ts';
 
@@ -78,10 +78,10 @@ export interface ServerSide {
 /** The session of a browser: what it begins, keeps and ends with. */
 export interface SessionSide {
   /** With the token of an operator. */
-  readonly begin: (token: string) => Promise<WebResponse | undefined>;
+  readonly begin: (token: string) => Promise<Answer | undefined>;
   /** With the secret of the link that a new server has printed. */
-  readonly beginFirst: (secret: string) => Promise<WebResponse | undefined>;
-  readonly end: () => Promise<WebResponse | undefined>;
+  readonly beginFirst: (secret: string) => Promise<Answer | undefined>;
+  readonly end: () => Promise<Answer | undefined>;
 }
 
 export interface Route {
@@ -106,7 +106,7 @@ export interface Route {
   /** Of a body, where it may be longer than others. */
   readonly maxBytes?: number;
   /** Undefined when the node stopped before it was done. */
-  readonly run: (asked: Asked) => Promise<WebResponse | undefined>;
+  readonly run: (asked: Asked) => Promise<Answer | undefined>;
 }
 
 /**
@@ -114,9 +114,9 @@ export interface Route {
  * as refused, and answered as if there were no such thing.
  */
 export class Beyond extends Error {
-  readonly answer: WebResponse;
+  readonly answer: Refusal;
 
-  constructor(answer: WebResponse) {
+  constructor(answer: Refusal) {
     super('of another CA');
     this.answer = answer;
   }
@@ -138,7 +138,7 @@ const JOINING = refusal(
 export function refuseRole(
   { name, role, cas, tokenless }: Caller,
   { least, isByCa, tokenless: open }: Route,
-): WebResponse | undefined {
+): Refusal | undefined {
   if (least === 'nobody') return undefined;
   if (tokenless !== undefined && open === 'never') return NEEDS_CREDENTIALS;
   if (tokenless === 'unknown' && open !== 'also while joining') return JOINING;
@@ -171,7 +171,7 @@ export function route<
   readonly query?: Query;
   readonly body?: Body;
   readonly maxBytes?: number;
-  readonly run: (asked: Asked<ParamsOf<Path>, Query, Body>) => Promise<WebResponse | undefined>;
+  readonly run: (asked: Asked<ParamsOf<Path>, Query, Body>) => Promise<Answer | undefined>;
 }): Route {
   return { query: {}, body: {}, ...row } as unknown as Route;
 }

@@ -2,11 +2,9 @@
 // and the answer when the database has none.
 // Invariant: a value that is left empty, as forms send it, is none.
 
-import type { WebResponse } from '../../core/contract/effect.ts';
-import { refusal } from '../../core/runtime/result.ts';
+import { done, type Refusal, type Result, refusal } from '../../core/runtime/result.ts';
 import { StoreError } from '../../io/store/store.ts';
 import { MAX_ITEMS, PAGE_ITEMS, type Place, readPlace } from '../records/find.ts';
-import { json } from './answer.ts';
 import { type Member, Mistake } from './shape.ts';
 
 /** Members of a query that ask for a page. */
@@ -57,15 +55,19 @@ export function timeIn(name: string, text: string | undefined): number | undefin
   );
 }
 
+export function notFound(error: string): Refusal {
+  const fix = 'check for typos; if it was just created on another node, retry in a moment';
+  return refusal('not_found', error, fix);
+}
+
 /** Answers with what was found. `missing`: what to say when it is nothing. */
 export async function found(
   look: Promise<object | undefined>,
   missing: string = 'not found',
-): Promise<WebResponse> {
+): Promise<Result> {
   try {
     const thing = await look;
-    const fix = 'check for typos; if it was just created on another node, retry in a moment';
-    return thing === undefined ? refusal('not_found', missing, fix) : json(200, thing);
+    return thing === undefined ? notFound(missing) : done(thing);
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     const fix = error.fault === 'overloaded' ? 'retry in a moment' : "check the node's log";

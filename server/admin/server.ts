@@ -1,11 +1,9 @@
 // What operators can have the server itself do. Invariant: it needs no running node.
 // Never here: what can change without a restart (server/node/reload.ts).
 
-import type { WebResponse } from '../../core/contract/effect.ts';
-import { refusal } from '../../core/runtime/result.ts';
+import { done, type Result, refusal } from '../../core/runtime/result.ts';
 import { effectiveConfig } from '../../io/config/index.ts';
 import type { Reloaded } from '../node/live-config.ts';
-import { json } from './answer.ts';
 import { type Route, route } from './route.ts';
 import { CONFIG, RELOADED, STATISTICS } from './schemas/server.ts';
 import { found } from './search.ts';
@@ -26,7 +24,7 @@ export const SERVER_ROUTES: readonly Route[] = [
     does: 'Get the active configuration, without secrets.',
     returns: CONFIG,
     run: async ({ server: { config, sqlite } }) => {
-      return json(200, { config: effectiveConfig(config()), ...(sqlite && { sqlite }) });
+      return done({ config: effectiveConfig(config()), ...(sqlite && { sqlite }) });
     },
   }),
   route({
@@ -40,8 +38,8 @@ export const SERVER_ROUTES: readonly Route[] = [
 ];
 
 /** Lines of the file stay in the log: whoever is on this host can ask, and not all may read it. */
-function answerTo(reloaded: Reloaded): WebResponse {
-  if (reloaded.ok) return json(200, reloaded);
+function answerTo(reloaded: Reloaded): Result {
+  if (reloaded.ok) return done(reloaded);
   const mistakes = reloaded.mistakes.map((mistake) => ({ ...mistake, excerpt: [] }));
   const error = 'the config file has errors, so the previous configuration stays active';
   return refusal('invalid_config', error, 'for details, run: akamu config check', { mistakes });

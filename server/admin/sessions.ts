@@ -1,7 +1,7 @@
 // What operators can ask about their own session. Invariant: a token goes in here, and comes out only
 // once, to the first administrator. Never here: whether it is right (server/http/authentication.ts).
 
-import { json } from './answer.ts';
+import { done } from '../../core/runtime/result.ts';
 import { type Route, route } from './route.ts';
 import { CALLER, LOGIN, LOGOUT } from './schemas/operators.ts';
 import { Mistake } from './shape.ts';
@@ -36,7 +36,7 @@ export const SESSION_ROUTES: readonly Route[] = [
     does: "Get the caller's name, role and CA restriction.",
     returns: CALLER,
     run: async ({ who: { id = null, name, role, cas = null } }) => {
-      return json(200, { id, name, role, cas });
+      return done({ id, name, role, cas });
     },
   }),
   route({

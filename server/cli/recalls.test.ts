@@ -174,7 +174,7 @@ test('when the node dies that was asked to end a recall, another finishes it', a
   const node = member.engine.operator();
   if (node === 'stopped') throw new Error(node);
   // So far it came: nobody has written to any certificate.
-  await node.administer({ kind: 'end-recall', recall: 'r7', serials: [], isWhole: true });
+  await node.command({ kind: 'end-recall', recall: 'r7', serials: [], isWhole: true });
   assert.match((await akamu('recall', 'list')).out, /^r7 .* ending$/m);
   await onDuty(Date.now() + DAY_MS);
   assert.match((await akamu('recall', 'list')).out, /^r7 +2 +0 +0 +2 +ended$/m);

@@ -18,7 +18,7 @@ async function operatorOf(member: Member, role: Role, cas?: readonly string[]): 
   await member.ready();
   const { text, operator, credential } = newToken();
   const command = { kind: 'create-operator', operator, name: role, role, credential } as const;
-  await (member.engine.operator() as OperatorSide).administer({ ...command, ...(cas && { cas }) });
+  await (member.engine.operator() as OperatorSide).command({ ...command, ...(cas && { cas }) });
   return async (...args) => {
     const run = await runCommand(args, { env: { AKAMU_SERVER: member.url, AKAMU_TOKEN: text } });
     if (!args.includes('--json')) assert.not.match(run.out, /.{81}/);

@@ -5,7 +5,9 @@
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
+import { statusOf } from '../../core/contract/admin-response.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';
+import type { Refusal } from '../../core/runtime/result.ts';
 import { printableData } from '../../io/printable.ts';
 import type { Caller } from '../admin/route.ts';
 import { isEncrypted, isFromHere, searchOf } from '../http/caller.ts';
@@ -82,12 +84,13 @@ async function render(
   const answers = await ask(message, (who) => (hasOtherStart(who) ? [] : targets));
   if ('refused' in answers) return refusal(answers.refused, message);
   if (hasOtherStart(answers.who)) return goTo(UI + LIMITED);
-  const data = answers.responses.map(({ status, body }, at) => {
-    if (status === 409 && page.asks[at] === CLUSTER_STATUS) return null;
+  const data = answers.results.map((result, at) => {
+    if (statusOf(result) === 409 && page.asks[at] === CLUSTER_STATUS) return null;
     // Characters that reorder what stands beside them would show another text than was sent.
-    return status === 200 ? printableData(JSON.parse(String(body))) : undefined;
+    return result.ok ? printableData(result.value) : undefined;
   });
-  if (data[0] === undefined) return refusal(answers.responses[0]!, message);
+  const [first] = answers.results;
+  if (first?.ok === false && data[0] !== null) return refusal(first, message);
   const viewer: Viewer = { ...ca, who: answers.who, path, query, nowMs: Date.now() };
   const shown = document(200, frame(viewer, page.title, page.render(data, viewer)));
   const { cookie } = answers;
@@ -95,10 +98,11 @@ async function render(
   return { ...shown, headers: [...shown.headers, ['Set-Cookie', cookie]] };
 }
 
-/** Says in a page what the JSON of a refusal says. */
-function refusal({ status, body }: WebResponse, message: IncomingMessage): WebResponse {
+/** Renders a refusal as a page. */
+function refusal(refused: Refusal, message: IncomingMessage): WebResponse {
   const path = backOf(message.url ?? '/');
-  const { error, fix } = JSON.parse(String(body)) as { error: string; fix: string };
+  const { error, fix } = refused;
+  const status = statusOf(refused);
   if (status === 401) {
     const isNew = message.headers.cookie === undefined;
     return document(401, loginPage(path, isNew ? undefined : error));

@@ -2,10 +2,12 @@
 // Invariant: every request gets one answer, also when answering it fails.
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { responseOf } from '../../core/contract/admin-response.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { refusal } from '../../core/runtime/result.ts';
 import type { Log } from '../../io/log.ts';
 import type { Metrics } from '../../io/metrics.ts';
+import { type Answer, rendered } from '../admin/answer.ts';
 import type { ServerSide } from '../admin/route.ts';
 import type { OperatorView } from '../node/engine.ts';
 import { Endpoints, type PeerView } from '../peer/endpoints.ts';
@@ -47,10 +49,7 @@ export function gossipListener(views: AdminViews, log: Log, metrics: Metrics): G
   const authentication = new Authentication({ ...views, view: views.operator, report });
   const { refusals } = views;
   const operator = new OperatorRoutes(views.operator, views.server, authentication, refusals);
-  const answer = async (
-    path: string,
-    message: IncomingMessage,
-  ): Promise<WebResponse | undefined> => {
+  const answer = async (path: string, message: IncomingMessage): Promise<Answer | undefined> => {
     const name = NAMES.find((each) => GOSSIP_PATHS[each].path === path);
     if (name !== undefined && message.method === 'POST') return endpoints.answer(name, message);
     const methods = operator.methods(path);
@@ -65,11 +64,11 @@ export function gossipListener(views: AdminViews, log: Log, metrics: Metrics): G
     const page = isPage ? views.pages(path, message, ask) : undefined;
     if (!isRoute && page === undefined) return false;
     (page ?? answer(path, message)).then(
-      (response) => response && send(message, reply, response),
+      (response) => response && send(message, reply, rendered(response)),
       (error: unknown) => {
         const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
         notices.say('error', 'request failed with an internal error', undefined, { path, reason });
-        send(message, reply, FAILED);
+        send(message, reply, responseOf(FAILED));
       },
     );
     return true;
@@ -77,11 +76,8 @@ export function gossipListener(views: AdminViews, log: Log, metrics: Metrics): G
 }
 
 function wrongMethod(methods: readonly string[]): WebResponse {
-  const response = refusal(
-    'method_not_allowed',
-    'method not allowed',
-    `use ${methods.join(' or ')}`,
-  );
+  const fix = `use ${methods.join(' or ')}`;
+  const response = responseOf(refusal('method_not_allowed', 'method not allowed', fix));
   return { ...response, headers: [...response.headers, ['Allow', methods.join(', ')]] };
 }
 

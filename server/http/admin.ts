@@ -2,6 +2,7 @@
 // it is on the public listener but the two health questions. Never here: anything a client needs.
 
 import type { RequestListener, Server } from 'node:http';
+import { responseOf } from '../../core/contract/admin-response.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { refusal } from '../../core/runtime/result.ts';
 import type { Log } from '../../io/log.ts';
@@ -24,10 +25,12 @@ export const USE_GET: WebResponse = {
   ...REFUSED,
   headers: [...REFUSED.headers, ['Allow', 'GET, HEAD']],
 };
-const UNKNOWN_ROUTE = refusal(
-  'unknown_route',
-  'unknown path',
-  'see /admin/openapi.json for the API, or open /admin/ui/ for the web console',
+const UNKNOWN_ROUTE = responseOf(
+  refusal(
+    'unknown_route',
+    'unknown path',
+    'see /admin/openapi.json for the API, or open /admin/ui/ for the web console',
+  ),
 );
 
 /** A server of everything the admin listener answers. */

@@ -12,6 +12,7 @@ import * as assert from 'uvu/assert';
 import { freeStablePort } from '../../bench/rig/ports.ts';
 import { mayAct, ROLES, type Role } from '../../core/contract/role.ts';
 import type { Store } from '../../io/store/store.ts';
+import { rendered } from '../admin/answer.ts';
 import type { ServerSide } from '../admin/route.ts';
 import { ROUTES } from '../admin/routes.ts';
 import { newToken } from '../admin/token.ts';
@@ -75,7 +76,7 @@ async function create(name: string, role: Role): Promise<string> {
   const view = a.engine.operator();
   if (view === 'stopped') throw new Error(view);
   const command = { kind: 'create-operator', operator, name, role, credential } as const;
-  assert.is((await view.administer(command))?.status, 200);
+  assert.ok((await view.command(command))?.ok);
   return text;
 }
 
@@ -287,8 +288,9 @@ test('from another host nobody is heard in clear, not even with the right token'
   const headers = bearer(tokens.get('administrator')!);
   const message = { method: 'GET', url: '/admin/session', socket, headers };
   const answer = await routes.answer('/admin/session', message as unknown as IncomingMessage);
-  assert.is(answer?.status, 403);
-  assert.match(String(answer?.body), /"code":"https_required"/);
+  const { status, body } = rendered(answer!);
+  assert.is(status, 403);
+  assert.match(String(body), /"code":"https_required"/);
 });
 
 test('too many wrong tokens lock out wrong ones, and never the operator', async () => {

@@ -4,14 +4,14 @@
 // Never here: what somebody may do (server/admin/routes.ts), what makes an operator (core/operators).
 
 import type { IncomingMessage } from 'node:http';
+import { statusOf } from '../../core/contract/admin-response.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { OperatorProof } from '../../core/contract/operator-command.ts';
-import type { Role } from '../../core/contract/role.ts';
-import type { Tokenless } from '../../core/operators/tokenless.ts';
+import type { Command, ResultOf, ValueOf } from '../../core/modules.ts';
 import type { AdminErrorCode } from '../../core/runtime/error-code.ts';
-import { refusal } from '../../core/runtime/result.ts';
+import { done, type Refusal, refusal } from '../../core/runtime/result.ts';
 import type { AdminConfig } from '../../io/config/index.ts';
-import { json } from '../admin/answer.ts';
+import type { Answer } from '../admin/answer.ts';
 import type { FirstLogin } from '../admin/first-login.ts';
 import { HOST_LABEL, HOST_SCHEME, isHostProof } from '../admin/host-proof.ts';
 import { Lockouts } from '../admin/lockouts.ts';
@@ -19,7 +19,7 @@ import type { Caller } from '../admin/route.ts';
 import { proofOf, type Session, stateOf } from '../admin/session.ts';
 import { newToken, readToken } from '../admin/token.ts';
 import type { Report } from '../node/audit-log.ts';
-import type { OperatorSide, OperatorView } from '../node/engine.ts';
+import type { OperatorView } from '../node/engine.ts';
 import { LOG_PACE } from '../peer/peer-log.ts';
 import { Paced } from '../peer/rate-limited-log.ts';
 import { addressOf, certificateIn, isFromHere, isFromPage, isOwnAddress } from './caller.ts';
@@ -39,17 +39,9 @@ export interface AuthenticationOptions {
 /** Somebody, with what his browser is to keep from now on; or why he is nobody. */
 export type Identified =
   | { readonly who: Caller; readonly cookie?: string }
-  | { readonly refused: WebResponse };
+  | { readonly refused: Refusal };
 
-interface Known {
-  readonly id: string;
-  readonly name: string;
-  readonly role: Role;
-  readonly cas?: readonly string[];
-  readonly mark: string;
-  /** When a session begins that begins now: after all that were ended. */
-  readonly sinceMs: number;
-}
+type Known = Omit<ValueOf<'identify'>, 'cas'> & Pick<Caller, 'cas'>;
 
 /** Who has made the first operator, for the log. */
 const LINK = 'login link';
@@ -92,7 +84,7 @@ export class Authentication {
   }
 
   /** Begins the session of an operator who shows his token. */
-  async begin(message: IncomingMessage, token: string): Promise<WebResponse | undefined> {
+  async begin(message: IncomingMessage, token: string): Promise<Answer | undefined> {
     const known = await this.#ofToken(message, token);
     if (known === undefined || !('id' in known)) return known?.refused;
     this.#reportLogin(message, known);
@@ -100,7 +92,7 @@ export class Authentication {
   }
 
   /** Makes whoever has the link the first administrator, and shows him his token. */
-  async beginFirst(message: IncomingMessage, secret: string): Promise<WebResponse | undefined> {
+  async beginFirst(message: IncomingMessage, secret: string): Promise<Answer | undefined> {
     const { first, settings } = this.#options;
     if (!first.isGood(secret, Date.now())) {
       this.#fail(message, 'the link was wrong');
@@ -112,14 +104,14 @@ export class Authentication {
       );
     }
     const { text, operator, credential } = newToken();
-    const made = await this.#administer(
+    const made = await this.#command(
       {
         ...{ kind: 'create-operator', operator, name: settings().bootstrapOperatorName },
         ...{ role: 'administrator', credential, isFirst: true },
       },
       LINK,
     );
-    if (made?.status !== 200) return made;
+    if (!made?.ok) return made;
     first.close();
     const known = await this.#find({ kind: 'token', operator, credential });
     if (known === undefined || !('id' in known)) return known?.refused;
@@ -128,11 +120,11 @@ export class Authentication {
   }
 
   /** Ends all sessions of an operator, on every node. */
-  async end(message: IncomingMessage, { id }: Caller): Promise<WebResponse | undefined> {
+  async end(message: IncomingMessage, { id }: Caller): Promise<Answer | undefined> {
     const sinceMs = this.#cookie.read(message)?.sinceMs ?? 0;
-    const ended = id && (await this.#administer({ kind: 'end-sessions', operator: id, sinceMs }));
-    if (ended && ended.status !== 200) return ended;
-    return withCookie(json(200, { ended: true }), this.#cookie.none);
+    const ended = id && (await this.#command({ kind: 'end-sessions', operator: id, sinceMs }));
+    if (ended && !ended.ok) return ended;
+    return withCookie(done({ ended: true }), this.#cookie.none);
   }
 
   /** Whether akamu was run here by somebody who can read the key of the CA. */
@@ -146,7 +138,7 @@ export class Authentication {
   async #ofToken(
     message: IncomingMessage,
     text: string,
-  ): Promise<Known | { readonly refused: WebResponse } | undefined> {
+  ): Promise<Known | { readonly refused: Refusal } | undefined> {
     const proof = readToken(text);
     if (proof === undefined) {
       this.#fail(message, 'the token was malformed');
@@ -164,13 +156,13 @@ export class Authentication {
       if (known !== undefined) this.#lockouts.succeeded(operator, performance.now());
       return known;
     }
-    if (untilMs !== undefined && known.refused.status === 401) {
+    if (untilMs !== undefined && statusOf(known.refused) === 401) {
       const error = 'invalid token, and too many failed attempts for this operator';
       const fix =
         'use the correct token; a token created on another node can take a second to work here';
       return refused('locked_out', error, fix);
     }
-    if (known.refused.status === 401) {
+    if (statusOf(known.refused) === 401) {
       const settings = { maxFailures: maxFailedAuth, durationMs: lockoutDurationSecs * 1000 };
       const isOut = this.#lockouts.failed(operator, settings, performance.now());
       const reason = isOut ? 'the token was wrong; locked out' : 'the token was wrong';
@@ -209,9 +201,9 @@ export class Authentication {
         'connect to 127.0.0.1, or send an operator token',
       );
     }
-    const answer = await this.#administer({ kind: 'tokenless' });
-    if (answer?.status !== 200) return undefined;
-    const { access } = JSON.parse(answer.body as string) as { readonly access: Tokenless };
+    const answer = await this.#command({ kind: 'tokenless' });
+    if (!answer?.ok) return undefined;
+    const { access } = answer.value;
     const isOpen = access === 'allowed' || access === 'unknown';
     return isOpen ? { who: { ...LOCAL, tokenless: access } } : UNAUTHENTICATED;
   }
@@ -219,32 +211,28 @@ export class Authentication {
   async #find(
     proof: OperatorProof,
     isHereOnly = false,
-  ): Promise<Known | { readonly refused: WebResponse } | undefined> {
-    const answer = await this.#administer({
-      ...{ kind: 'identify', proof },
+  ): Promise<Known | { readonly refused: Refusal } | undefined> {
+    const answer = await this.#command({
+      kind: 'identify',
+      proof,
       ...(isHereOnly && { isHereOnly }),
     });
     if (answer === undefined) return undefined;
-    if (answer.status !== 200) return { refused: answer };
-    const { cas, ...known } = JSON.parse(answer.body as string);
+    if (!answer.ok) return { refused: answer };
+    const { cas, ...known } = answer.value;
     return { ...known, ...(cas !== null && { cas }) };
   }
 
-  async #administer(
-    ...command: Parameters<OperatorSide['administer']>
-  ): Promise<WebResponse | undefined> {
+  async #command<C extends Command>(command: C, by?: string): Promise<ResultOf<C> | undefined> {
     const view = this.#options.view();
-    return view === 'stopped' ? undefined : view.administer(...command);
+    return view === 'stopped' ? undefined : view.command(command, by);
   }
 
   #welcome(message: IncomingMessage, known: Known, more: object = {}): WebResponse {
     const nowMs = Date.now();
     const { id, name, role, cas = null, mark, sinceMs } = known;
     const session = { operator: id, mark, sinceMs, usedMs: nowMs };
-    return withCookie(
-      json(200, { id, name, role, cas, ...more }),
-      this.#cookie.write(message, session),
-    );
+    return withCookie(done({ id, name, role, cas, ...more }), this.#cookie.write(message, session));
   }
 
   #reportLogin(message: IncomingMessage, { id, name }: Known): void {
@@ -266,10 +254,6 @@ export class Authentication {
   }
 }
 
-function refused(
-  code: AdminErrorCode,
-  error: string,
-  fix: string,
-): { readonly refused: WebResponse } {
+function refused(code: AdminErrorCode, error: string, fix: string): { readonly refused: Refusal } {
   return { refused: refusal(code, error, fix) };
 }

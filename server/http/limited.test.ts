@@ -16,7 +16,7 @@ async function operatorFor(member: Member, name: string, ...cas: string[]): Prom
   assert.is.not(view, 'stopped');
   const { text, operator, credential } = newToken();
   const who = { operator, name, role: 'ca_ra', cas, credential } as const;
-  if (view !== 'stopped') await view.administer({ kind: 'create-operator', ...who });
+  if (view !== 'stopped') await view.command({ kind: 'create-operator', ...who });
   const headers = { Authorization: `Bearer ${text}`, 'Content-Type': 'application/json' };
   return (path, method = 'GET', body) => {
     const init = { method, headers, redirect: 'manual' } as const;

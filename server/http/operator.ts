@@ -3,8 +3,10 @@
 // Invariant: no handler runs for somebody whose role does not allow it; every refusal says what to do.
 
 import type { IncomingMessage } from 'node:http';
-import type { WebResponse } from '../../core/contract/effect.ts';
-import { refusal } from '../../core/runtime/result.ts';
+import { statusOf } from '../../core/contract/admin-response.ts';
+import { assert } from '../../core/lib/assert.ts';
+import { type Refusal, type Result, refusal } from '../../core/runtime/result.ts';
+import type { Answer } from '../admin/answer.ts';
 import {
   type Asked,
   Beyond,
@@ -30,7 +32,7 @@ const FORGED = refusal(
   'cross-site requests are not allowed',
   'open the web console directly',
 );
-export const IN_CLEAR: WebResponse = refusal(
+export const IN_CLEAR: Refusal = refusal(
   'https_required',
   'requests from other hosts must use HTTPS',
   "use https:// with the same address, or run akamu on the node's host",
@@ -39,12 +41,12 @@ export const IN_CLEAR: WebResponse = refusal(
 const NOTHING = new Uint8Array();
 
 export type Answers =
-  | { readonly refused: WebResponse }
+  | { readonly refused: Refusal }
   | {
       readonly who: Caller;
       /** What his browser is to keep from now on. */
       readonly cookie?: string;
-      readonly responses: readonly WebResponse[];
+      readonly results: readonly Result[];
     };
 
 /** Thrown to a handler that wants the node while none runs. */
@@ -75,7 +77,7 @@ export class OperatorRoutes {
   }
 
   /** Answers a request for one of them; undefined when nobody waits for it any more. */
-  async answer(path: string, message: IncomingMessage): Promise<WebResponse | undefined> {
+  async answer(path: string, message: IncomingMessage): Promise<Answer | undefined> {
     const refused = refuseWay(message);
     if (refused !== undefined) return refused;
     const found = routesAt(path).find(({ route }) => route.method === message.method)!;
@@ -115,15 +117,16 @@ export class OperatorRoutes {
     if (identified === undefined) return { refused: STOPPED };
     if ('refused' in identified) return identified;
     const { who } = identified;
-    const answer = async (target: string): Promise<WebResponse> => {
+    const answer = async (target: string): Promise<Result> => {
       const [path = '', ...search] = target.split('?');
       const found = routesAt(path).find(({ route }) => route.method === 'GET')!;
-      return (
+      const result =
         (await this.#refuse(who, found, message)) ??
-        (await this.#run(found, who, message, NOTHING, search.join('?')))
-      );
+        (await this.#run(found, who, message, NOTHING, search.join('?')));
+      assert('ok' in result, 'a page is built from results, not from files');
+      return result;
     };
-    return { ...identified, responses: await Promise.all(targetsFor(who).map(answer)) };
+    return { ...identified, results: await Promise.all(targetsFor(who).map(answer)) };
   }
 
   /** Somebody who may do it, or why he may not. */
@@ -140,21 +143,19 @@ export class OperatorRoutes {
   }
 
   /** Undefined for whoever may do it; that somebody may not is written down before he hears it. */
-  async #refuse(
-    who: Caller,
-    found: Found,
-    message: IncomingMessage,
-  ): Promise<WebResponse | undefined> {
+  async #refuse(who: Caller, found: Found, message: IncomingMessage): Promise<Refusal | undefined> {
     const refused = refuseRole(who, found.route);
-    return refused?.status === 403 ? this.#noted(refused, who, found, message) : refused;
+    return refused && statusOf(refused) === 403
+      ? this.#noted(refused, who, found, message)
+      : refused;
   }
 
   async #noted(
-    refused: WebResponse,
+    refused: Refusal,
     who: Caller,
     found: Found,
     message: IncomingMessage,
-  ): Promise<WebResponse> {
+  ): Promise<Refusal> {
     const isNew = this.#refusals.add({ who, route: found.route, from: addressOf(message) });
     if (isNew) await this.#server.audit.settled();
     return refused;
@@ -166,7 +167,7 @@ export class OperatorRoutes {
     message: IncomingMessage,
     bytes: Uint8Array,
     search: string = searchOf(message),
-  ): Promise<WebResponse> {
+  ): Promise<Answer> {
     try {
       return (await found.route.run(this.#ask(found, who, message, bytes, search))) ?? STOPPED;
     } catch (error) {
@@ -187,7 +188,7 @@ export class OperatorRoutes {
     const nodeOf = (): OperatorSide => {
       const view = this.#view();
       if (view === 'stopped') throw new Stopped();
-      return { ...view, administer: (command) => view.administer(command, who.name) };
+      return { ...view, command: (command) => view.command(command, who.name) };
     };
     return {
       who,
@@ -208,7 +209,7 @@ export class OperatorRoutes {
 }
 
 /** Why nobody is heard who asks in this way, whoever he is. */
-function refuseWay(message: IncomingMessage): WebResponse | undefined {
+function refuseWay(message: IncomingMessage): Refusal | undefined {
   if (isForged(message)) return FORGED;
   return isFromHere(message) || isEncrypted(message) ? undefined : IN_CLEAR;
 }

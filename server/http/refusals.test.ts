@@ -84,7 +84,7 @@ async function headersOf(
   const view = member.engine.operator();
   if (view === 'stopped') throw new Error(view);
   const { text, operator, credential } = newToken();
-  await view.administer({ kind: 'create-operator', operator, name, role, cas, credential });
+  await view.command({ kind: 'create-operator', operator, name, role, cas, credential });
   return { Authorization: `Bearer ${text}`, 'Content-Type': 'application/json' };
 }
 

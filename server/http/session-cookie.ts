@@ -5,6 +5,7 @@
 import { hash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { WebResponse } from '../../core/contract/effect.ts';
+import { type Answer, rendered } from '../admin/answer.ts';
 import { openSession, type Session, sealSession } from '../admin/session.ts';
 import { isEncrypted } from './caller.ts';
 
@@ -46,6 +47,7 @@ function nameOf(key: Uint8Array): string {
   return `akamu_${hash('sha256', key).slice(0, 8)}`;
 }
 
-export function withCookie(response: WebResponse, cookie: string): WebResponse {
+export function withCookie(answer: Answer, cookie: string): WebResponse {
+  const response = rendered(answer);
   return { ...response, headers: [...response.headers, ['Set-Cookie', cookie]] };
 }

@@ -9,8 +9,7 @@ import type { Reader } from '../../io/store/reader.ts';
 import type { Room } from '../host/disk.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import { type Authorities, issuingOf } from '../node/policy.ts';
-import type { CertificateItem } from '../records/certificates.ts';
-import { findCertificates } from '../records/certificates.ts';
+import { type CertificateItem, findCertificates } from '../records/certificates.ts';
 import { type Place, readPlace } from '../records/find.ts';
 
 export interface Finding {
@@ -108,21 +107,12 @@ export function endingCas(authorities: Authorities, nowMs: number): Findings {
   return { found, fine: [] };
 }
 
-interface Status {
-  readonly members: readonly {
-    readonly node: string;
-    readonly url: string;
-    readonly reachable: boolean | null;
-    readonly lastExchangeMs: number | null;
-  }[];
-}
-
 /** `upMs`: for how long this node has looked. */
 export async function awayMembers(node: OperatorSide, upMs: number): Promise<Findings> {
   if (node.cluster === undefined) return { found: [], fine: [] };
-  const answer = await node.administer({ kind: 'status' });
-  if (answer?.status !== 200) return { found: [], fine: [] };
-  const { members } = JSON.parse(answer.body as string) as Status;
+  const answer = await node.command({ kind: 'status' });
+  if (!answer?.ok) return { found: [], fine: [] };
+  const { members } = answer.value;
   const own = node.cluster.descriptor.node;
   const others = members.filter((member) => member.node !== own);
   const away = others.filter(({ reachable, lastExchangeMs }) => {

@@ -10,6 +10,7 @@ import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../core/lib/time.ts';
+import type { Command } from '../../core/modules.ts';
 import { done, refusal } from '../../core/runtime/result.ts';
 import { type Config, readConfig } from '../../io/config/index.ts';
 import { createLog } from '../../io/log.ts';
@@ -141,12 +142,12 @@ test('a log that stands still is told of once, with what to do, and again after 
   };
   let stopped: string | null = 'a majority of the 2 voting nodes is required, but only 1 can vote';
   const side = member.engine.operator() as OperatorSide;
-  const administer: OperatorSide['administer'] = async (command, by) => {
-    if (command.kind !== 'log-status') return side.administer(command, by);
+  const command = (async (asked: Command, by?: string) => {
+    if (asked.kind !== 'log-status') return side.command(asked, by);
     return done({ stopped, voters: [voter] });
-  };
+  }) as OperatorSide['command'];
   const log = {} as NonNullable<OperatorSide['log']>;
-  const look = node(byHook, ROOM, () => ({ ...side, administer, log }));
+  const look = node(byHook, ROOM, () => ({ ...side, command, log }));
   const start = Date.now();
   hooked.length = 0;
   for (const minutes of [0, 4]) await look(start + minutes * MINUTE_MS);
@@ -206,12 +207,12 @@ test('what a node cannot write down yet is told once all the same, and written d
   let isReady = false;
   const side = (): OperatorSide => {
     const real = member.engine.operator() as OperatorSide;
-    const administer: OperatorSide['administer'] = async (command, by) => {
-      if (command.kind === 'note-notices' && !isReady)
+    const command: OperatorSide['command'] = async (asked, by) => {
+      if (asked.kind === 'note-notices' && !isReady)
         return refusal('unavailable', 'starting', 'wait');
-      return real.administer(command, by);
+      return real.command(asked, by);
     };
-    return { ...real, administer };
+    return { ...real, command };
   };
   const config = { ...byHook, baseUrl: 'https://unready.test' };
   const room = { freeBytes: 9e9, diskBytes: 100e9 };

@@ -4,7 +4,6 @@
 // leaves it to the next one, which tells it again.
 
 import { LIMITS } from '../../core/contract/limits.ts';
-import type { LogStatus } from '../../core/issuance-log/status.ts';
 import { toldIn } from '../../core/notifications/sent.ts';
 import type { Config } from '../../io/config/index.ts';
 import type { Log } from '../../io/log.ts';
@@ -84,9 +83,9 @@ class NoticeDesk {
   }
 
   async #log(node: OperatorSide, nowMs: number): Promise<Findings> {
-    const answer = node.log && (await node.administer({ kind: 'log-status' }));
-    if (answer?.status !== 200) return joined([]);
-    const standing = JSON.parse(answer.body as string) as LogStatus;
+    const answer = node.log && (await node.command({ kind: 'log-status' }));
+    if (!answer?.ok) return joined([]);
+    const standing = answer.value;
     this.#stillMs = standing.stopped === null ? undefined : (this.#stillMs ?? nowMs);
     return stillLog(standing, nowMs - (this.#stillMs ?? nowMs));
   }
@@ -191,7 +190,7 @@ async function note(
   atMs: number,
 ): Promise<boolean> {
   if (ids.length === 0) return true;
-  return (await node.administer({ kind: 'note-notices', ids, what, atMs }))?.status === 200;
+  return (await node.command({ kind: 'note-notices', ids, what, atMs }))?.ok === true;
 }
 
 /** `fetch` says what went wrong in the cause alone. */

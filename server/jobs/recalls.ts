@@ -43,13 +43,13 @@ async function goThrough(node: OperatorSide, reader: Reader, nowMs: () => number
     const page = await recalledAfter(reader, cursor, nowMs());
     const records = await withoutEnded(node, reader, page.records);
     const serials = await replacedAmong(reader, records, nowMs(), cache);
-    if (serials.length > 0) await node.administer({ kind: 'note-replaced', serials });
+    if (serials.length > 0) await node.command({ kind: 'note-replaced', serials });
     for (const record of records) {
       if (!isDue(record, nowMs())) continue;
       const { id, reason } = recallOf(record)!;
       // An operator may have thought better of it since the page was read.
       const recall = valueOf(record.fields['recall'])!;
-      await node.administer({ kind: 'revoke', serial: record.id, reason, recall }, `recall ${id}`);
+      await node.command({ kind: 'revoke', serial: record.id, reason, recall }, `recall ${id}`);
     }
     cursor = page.next;
     if (cursor === undefined) return;
@@ -69,7 +69,7 @@ async function withoutEnded(
   for (const recall of new Set([...ended].map(({ id }) => id))) {
     const own = records.filter((record) => isOver(record) && recalls.get(record)!.id === recall);
     const serials = own.map(({ id }) => id);
-    await node.administer({ kind: 'end-recall', recall, serials }, `recall ${recall}`);
+    await node.command({ kind: 'end-recall', recall, serials }, `recall ${recall}`);
   }
   return records.filter((record) => !isOver(record));
 }

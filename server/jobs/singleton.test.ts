@@ -16,8 +16,8 @@ import { watchDuty } from './singleton.ts';
 /** A node whose core answers so. */
 function nodeOf(answers: (command: Command) => { readonly [name: string]: Json }): OperatorSide {
   const cluster = { descriptor: { node: 'own' } };
-  const administer = async (command: Command): Promise<unknown> => done(answers(command));
-  return { cluster, administer } as unknown as OperatorSide;
+  const command = async (asked: Command): Promise<unknown> => done(answers(asked));
+  return { cluster, command } as unknown as OperatorSide;
 }
 
 test('only who is on duty does what is done once; a task that fails keeps no other from it', async () => {

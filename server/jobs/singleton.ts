@@ -67,9 +67,8 @@ async function wantedOf(tasks: readonly Task[]): Promise<readonly Task[]> {
 }
 
 async function isOnDuty(node: OperatorSide): Promise<boolean> {
-  const answer = await node.administer({ kind: 'take-duty' });
-  if (answer?.status !== 200) return false;
-  return (JSON.parse(answer.body as string) as { readonly isOurs: boolean }).isOurs;
+  const answer = await node.command({ kind: 'take-duty' });
+  return answer?.ok === true && answer.value.isOurs;
 }
 
 function tellFailure({ what }: Task, error: unknown, log: Log): void {

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { WebResponse } from '../../core/contract/effect.ts';
 import type { Command } from '../../core/modules.ts';
 import { type AuditPage, auditPageIn } from '../../core/object/audit-page.ts';
+import { done, notReady, type Result } from '../../core/runtime/result.ts';
 import { Client } from '../../core/testing/client.ts';
 import { Rig } from '../../core/testing/rig.ts';
 import { createLog } from '../../io/log.ts';
@@ -15,6 +15,7 @@ import { until } from '../testing/member.ts';
 import type { AuditSink, PlacedLine, ReadPages } from './audit-feed.ts';
 import { AuditFile } from './audit-file.ts';
 import { AuditLog } from './audit-log.ts';
+import type { OperatorSide } from './engine.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'akamu-audit-log-'));
 const file = join(directory, 'audit.jsonl');
@@ -31,9 +32,11 @@ class Core {
   isRunning = true;
   audit: AuditLog | undefined;
 
-  readonly administer = async (command: Command): Promise<WebResponse | undefined> => {
-    return this.isRunning ? this.act((rig) => rig.administer(command)) : undefined;
-  };
+  readonly command = (async (command: Command): Promise<Result | undefined> => {
+    const response = this.isRunning ? this.act((rig) => rig.administer(command)) : undefined;
+    if (response === undefined) return undefined;
+    return response.status === 200 ? done({}) : notReady(String(response.body));
+  }) as OperatorSide['command'];
 
   act<T>(action: (rig: Rig) => T): T {
     const result = action(this.rig);

@@ -44,7 +44,7 @@ type Run = EffectOf<'audited'> & { readonly passage: { readonly lines: string[] 
 export class AuditLog {
   readonly #options: AuditLogOptions;
   /** Set once there is an engine. */
-  view: () => Pick<OperatorSide, 'administer'> | 'stopped' = () => 'stopped';
+  view: () => Pick<OperatorSide, 'command'> | 'stopped' = () => 'stopped';
   /** Set once the database can be read. */
   read: ReadPages = async () => undefined;
   readonly #feeds: readonly AuditFeed[];
@@ -188,7 +188,7 @@ export class AuditLog {
   async #append(chain: AuditChain, lines: readonly string[], told?: AuditTold): Promise<boolean> {
     const view = this.view();
     if (view === 'stopped') return false;
-    const answer = await view.administer({ kind: 'audit', chain, lines, ...(told && { told }) });
-    return answer?.status === 200;
+    const answer = await view.command({ kind: 'audit', chain, lines, ...(told && { told }) });
+    return answer?.ok === true;
   }
 }

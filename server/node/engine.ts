@@ -5,7 +5,6 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeOptions } from '../../core/contract/akamu.ts';
-import type { WebResponse } from '../../core/contract/effect.ts';
 import type { WebRequest } from '../../core/contract/input.ts';
 import { LOG_CA } from '../../core/contract/log.ts';
 import { defaultCa, type Policy } from '../../core/contract/policy.ts';
@@ -13,8 +12,8 @@ import type { Primitives } from '../../core/contract/primitives.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { GossipOptions } from '../../core/gossip/gossip.ts';
 import { fromBase64Url, toHex } from '../../core/lib/bytes.ts';
-import type { Command } from '../../core/modules.ts';
 import { Node } from '../../core/node.ts';
+import type { Result } from '../../core/runtime/result.ts';
 import type { ChannelStats } from '../../io/channel/channel.ts';
 import {
   type Answered,
@@ -44,7 +43,7 @@ import { type Authorities, authorityOf } from './policy.ts';
 /** What a running node offers its operators. */
 export interface OperatorSide {
   /** `by`: who wants it, for the log. Undefined when the node stopped before it was done. */
-  readonly administer: (command: Command, by?: string) => Promise<WebResponse | undefined>;
+  readonly command: Driver['command'];
   /** Undefined when it works alone. */
   readonly cluster:
     | {
@@ -59,7 +58,7 @@ export interface OperatorSide {
           readonly whoIs: (url: string) => Promise<NodeDescriptor>;
         };
         /** Gives the node a new KEM key; undefined as above. */
-        readonly rotate: (by?: string) => Promise<WebResponse | undefined>;
+        readonly rotate: (by?: string) => Promise<Result | undefined>;
       }
     | undefined;
   readonly records: Pick<Store, 'load' | 'select'>;
@@ -184,7 +183,7 @@ export class Engine {
       rotate: (by?: string) => membership.rotation.run(driver, { by }),
     };
     return {
-      administer: (command, by) => driver.administer(command, by),
+      command: (command, by) => driver.command(command, by),
       cluster,
       records: store,
       log: log && new LogReader(store, log.id),
@@ -229,8 +228,8 @@ export class Engine {
   /** Before a stop others get its work and its records: the URLs of those that lack some still. */
   async leave(): Promise<readonly string[]> {
     this.#isLeaving = true;
-    const response = await this.#running?.driver.administer({ kind: 'leave' });
-    return JSON.parse(String(response?.body ?? '{}')).lacking ?? [];
+    const result = await this.#running?.driver.command({ kind: 'leave' });
+    return result?.ok ? (result.value.lacking ?? []) : [];
   }
 
   /** Finishes what was acknowledged and lets go of the database. */
@@ -250,8 +249,8 @@ export class Engine {
     const driver = this.#running?.driver;
     if (driver === undefined) return;
     for (const own of this.#unrecorded.splice(0)) {
-      void driver.administer({ kind: 'own-certificate', ...own }).then((answer) => {
-        if (answer?.status !== 200) this.#unrecorded.push(own);
+      void driver.command({ kind: 'own-certificate', ...own }).then((answer) => {
+        if (!answer?.ok) this.#unrecorded.push(own);
       });
     }
   }

@@ -3,9 +3,10 @@
 import { randomBytes } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { WebResponse } from '../../core/contract/effect.ts';
+import { statusOf } from '../../core/contract/admin-response.ts';
 import type { Command } from '../../core/modules.ts';
-import { done, refusal } from '../../core/runtime/result.ts';
+import { done, type Result, refusal } from '../../core/runtime/result.ts';
+import type { Driver } from '../../io/driver/driver.ts';
 import { makeNodeKeys, type NodeKeys, readNodeKeys } from '../../io/identity/node-keys.ts';
 import type { Batch } from '../../io/store/store.ts';
 import { Rotation } from './rotation.ts';
@@ -24,9 +25,9 @@ class Host {
   readonly said: string[] = [];
   readonly rotation: Rotation;
   readonly #breaks: string;
-  readonly #verdict: WebResponse;
+  readonly #verdict: Result;
 
-  constructor(breaks = '', verdict: WebResponse = done({})) {
+  constructor(breaks = '', verdict: Result = done({})) {
     this.#breaks = breaks;
     this.#verdict = verdict;
     this.rotation = new Rotation({
@@ -44,18 +45,18 @@ class Host {
     });
   }
 
-  readonly administer = async (command: Command): Promise<WebResponse | undefined> => {
+  readonly command = (async (command: Command): Promise<Result | undefined> => {
     this.did.push(command.kind);
     if (command.kind === 'may-rotate') return this.#verdict;
     this.announced = command;
     return done({ announced: true });
-  };
+  }) as Driver['command'];
 
   readonly fail = (error: unknown): void => {
     this.failure = error;
   };
 
-  run(afterMs?: number): Promise<WebResponse | undefined> {
+  run(afterMs?: number): Promise<Result | undefined> {
     return this.rotation.run(this, { afterMs: afterMs ?? 0 });
   }
 
@@ -95,13 +96,13 @@ test('a channel that is gone tells nobody of the key, which the next start finds
 test('a second rotation at the same time is refused, one after it is not', async () => {
   const host = new Host();
   const [first, second] = await Promise.all([host.run(), host.run()]);
-  assert.equal([first?.status, second?.status], [200, 409]);
-  assert.is((await host.run())?.status, 200);
+  assert.equal([statusOf(first!), statusOf(second!)], [200, 409]);
+  assert.ok((await host.run())?.ok);
 });
 
 test('the key is durable before it is used, and used before it is told of', async () => {
   const host = new Host();
-  assert.is((await host.run())?.status, 200);
+  assert.ok((await host.run())?.ok);
   assert.equal(host.did, ['may-rotate', 'commit', 'renew', 'rotated']);
   const stored = readNodeKeys(host.facts, SECRET)!;
   assert.equal(host.renewed, stored);

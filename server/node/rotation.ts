@@ -4,9 +4,8 @@
 // a rotation that ends half-way is finished by the next start, for the database has the key.
 // Never here: when a node may have a new key (core/cluster/rotation.ts).
 
-import type { WebResponse } from '../../core/contract/effect.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
-import { refusal } from '../../core/runtime/result.ts';
+import { type Result, refusal } from '../../core/runtime/result.ts';
 import type { Channel } from '../../io/channel/channel.ts';
 import type { Driver } from '../../io/driver/driver.ts';
 import { type NodeKeys, nodeKeyFacts, rotateKemKey } from '../../io/identity/node-keys.ts';
@@ -49,9 +48,9 @@ export class Rotation {
    * before it was done. `afterMs`: when a key was made that is known elsewhere, Unix ms.
    */
   async run(
-    driver: Pick<Driver, 'administer' | 'fail'>,
+    driver: Pick<Driver, 'command' | 'fail'>,
     { afterMs = 0, by }: { readonly afterMs?: number; readonly by?: string | undefined } = {},
-  ): Promise<WebResponse | undefined> {
+  ): Promise<Result | undefined> {
     if (this.#isUnderWay) {
       return refusal(
         'rotation_pending',
@@ -61,18 +60,15 @@ export class Rotation {
     }
     this.#isUnderWay = true;
     try {
-      const answer = await driver.administer({ kind: 'may-rotate', isOutdated: afterMs > 0 });
-      return answer?.status === 200 ? await this.#rotate(driver, afterMs, by) : answer;
+      const answer = await driver.command({ kind: 'may-rotate', isOutdated: afterMs > 0 });
+      return answer?.ok ? await this.#rotate(driver, afterMs, by) : answer;
     } finally {
       this.#isUnderWay = false;
     }
   }
 
   /** Somebody has shown a later descriptor of this node: an old backup was restored. */
-  async renew(
-    driver: Pick<Driver, 'administer' | 'fail'>,
-    { madeMs }: NodeDescriptor,
-  ): Promise<void> {
+  async renew(driver: Pick<Driver, 'command' | 'fail'>, { madeMs }: NodeDescriptor): Promise<void> {
     const { notices } = this.#options;
     if (this.#isUnderWay) return;
     if (this.#renewals >= MAX_RENEWALS) {
@@ -80,20 +76,19 @@ export class Rotation {
       return;
     }
     const answer = await this.run(driver, { afterMs: madeMs });
-    if (answer?.status === 200) {
+    if (answer?.ok) {
       this.#renewals++;
       notices.say('warn', RENEWED, undefined);
     } else if (answer !== undefined) {
-      const { error } = JSON.parse(String(answer.body)) as { readonly error: string };
-      notices.say('warn', NOT_RENEWED, undefined, { reason: error });
+      notices.say('warn', NOT_RENEWED, undefined, { reason: answer.error });
     }
   }
 
   async #rotate(
-    driver: Pick<Driver, 'administer' | 'fail'>,
+    driver: Pick<Driver, 'command' | 'fail'>,
     afterMs: number,
     by: string | undefined,
-  ): Promise<WebResponse | undefined> {
+  ): Promise<Result | undefined> {
     const { clusterSecret, store, channel, nowMs } = this.#options;
     let keys: NodeKeys;
     try {
@@ -114,6 +109,6 @@ export class Rotation {
       driver.fail(error);
       return undefined;
     }
-    return driver.administer({ kind: 'rotated', descriptor: keys.descriptor }, by);
+    return driver.command({ kind: 'rotated', descriptor: keys.descriptor }, by);
   }
 }

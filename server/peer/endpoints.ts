@@ -31,7 +31,7 @@ const TEXT = 'text/plain; charset=utf-8';
 /** What a running node gives its peers to call. */
 export interface PeerSide {
   readonly channel: Channel;
-  readonly driver: Pick<Driver, 'serve' | 'request' | 'submit' | 'administer'>;
+  readonly driver: Pick<Driver, 'serve' | 'request' | 'submit' | 'command'>;
   readonly calls: Pick<Calls, 'met' | 'fault'>;
   /** The node is about to stop. */
   readonly isLeaving: boolean;
@@ -46,12 +46,6 @@ export type PeerView = PeerSide | 'alone' | 'stopped';
 export const ALONE: string =
   'this node is in single-node mode: it was started without a [gossip] section';
 const STOPPED = 'this node is not running; see its log';
-
-/** Of what `administer` tells of a cluster. */
-interface ClusterUrls {
-  readonly url: string;
-  readonly members: readonly { readonly url: string }[];
-}
 
 /** Who calls, as its request says; only hints. */
 interface Caller {
@@ -84,9 +78,9 @@ const ENDPOINTS = {
   },
   settings: async ({ driver, clusterSecret, settings }, _, body) => {
     requireEnquiry(clusterSecret, body);
-    const status = await driver.administer({ kind: 'status' });
-    if (typeof status?.body !== 'string') throw new ExchangeFault('stopped');
-    const { url, members } = JSON.parse(status.body) as ClusterUrls;
+    const status = await driver.command({ kind: 'status' });
+    if (!status?.ok) throw new ExchangeFault('stopped');
+    const { url, members } = status.value;
     const urls = [url, ...members.map((member) => member.url)];
     return answerEnquiry(clusterSecret, body, { ...settings(), urls });
   },
@@ -120,7 +114,7 @@ function answerRequest(
   // Its clock is the one that is wrong.
   if (calls.fault !== undefined) return Promise.resolve('not taken');
   // The client is then served where it is: first that node gets what was written here.
-  if (isLeaving) return driver.administer({ kind: 'leave', to: from }).then(() => 'not taken');
+  if (isLeaving) return driver.command({ kind: 'leave', to: from }).then(() => 'not taken');
   const plain = { method: 'POST', target, contentType: 'application/jose+json', body };
   const web = client === undefined ? plain : { ...plain, client };
   return new Promise((resolve) => {

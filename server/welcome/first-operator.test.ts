@@ -81,8 +81,8 @@ test('the certificate of the first administrator is written once, and is his', a
     const bytes = Buffer.from(certificate.fingerprint256.replaceAll(':', ''), 'hex');
     const [hash, serial] = [bytes.toString('base64url'), certificate.serialNumber.toLowerCase()];
     const proof = { kind: 'certificate', certificate: hash, serial } as const;
-    const known = await view.administer({ kind: 'identify', proof });
-    assert.match(String(known?.body), /"name":"Jane Doe","role":"administrator"/);
+    const known = await view.command({ kind: 'identify', proof });
+    assert.equal(known?.ok && [known.value.name, known.value.role], ['Jane Doe', 'administrator']);
 
     rmSync(cert);
     assert.is(await welcome(member, settings, false), '');

@@ -7,7 +7,6 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Tokenless } from '../../core/operators/tokenless.ts';
 import type { Config } from '../../io/config/index.ts';
 import { parseListenAddress } from '../../io/config/setting/address.ts';
 import { readCertificates } from '../../io/files/credentials.ts';
@@ -54,9 +53,8 @@ export async function welcomeFirstOperator(options: FirstOperatorOptions): Promi
 
 async function isWithout({ operator }: Pick<Engine, 'operator'>): Promise<boolean> {
   const view = operator();
-  const answer = view === 'stopped' ? undefined : await view.administer({ kind: 'tokenless' });
-  if (answer?.status !== 200) return false;
-  return (JSON.parse(answer.body as string) as { access: Tokenless }).access === 'allowed';
+  const answer = view === 'stopped' ? undefined : await view.command({ kind: 'tokenless' });
+  return answer?.ok === true && answer.value.access === 'allowed';
 }
 
 function invitation(config: Config, secret: string): string {
@@ -127,6 +125,6 @@ async function create(
   const answer =
     side === 'stopped'
       ? undefined
-      : await side.administer({ kind: 'create-operator', ...what, isFirst: true });
-  return answer?.status === 200;
+      : await side.command({ kind: 'create-operator', ...what, isFirst: true });
+  return answer?.ok === true;
 }

@@ -11,11 +11,11 @@ import {
   type Row,
   requireKey,
   requireMeta,
-  rowOf,
   type TermChanges,
   type TermRow,
   termChangesOf,
 } from '../row.ts';
+import { rowOf } from '../row-of.ts';
 import { type Batch, StoreError } from '../store.ts';
 
 /** A batch ready for a database: of each key only its last change, all of it storable. */

@@ -16,9 +16,9 @@ import {
   requireKey,
   requireLimit,
   requireMeta,
-  rowOf,
   termChangesOf,
 } from '../row.ts';
+import { rowOf } from '../row-of.ts';
 import {
   type Batch,
   MAX_WAITING,

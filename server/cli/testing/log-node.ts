@@ -9,8 +9,10 @@ import { join } from 'node:path';
 import type { Record } from '../../../core/crdt/record.ts';
 import { toBase64 } from '../../../core/lib/bytes.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
+import { done } from '../../../core/runtime/result.ts';
 import { toPem } from '../../../io/files/pem.ts';
 import { MemoryStore } from '../../../io/store/memory.ts';
+import { rendered } from '../../admin/answer.ts';
 import type { Asked } from '../../admin/route.ts';
 import { routesAt } from '../../admin/routes.ts';
 import { readQuery } from '../../admin/shape.ts';
@@ -77,14 +79,11 @@ export class LogNode {
         node: {
           records: node.store,
           log: node.served.view.reader,
-          administer: async () => ({
-            status: 200,
-            body: JSON.stringify({ stopped: node.stopped }),
-          }),
+          command: async () => done({ stopped: node.stopped }),
         },
         server: { cosigners: () => [] },
       } as unknown as Asked;
-      void route.run(asked).then((answer) => send(message, reply, answer!));
+      void route.run(asked).then((answer) => send(message, reply, rendered(answer!)));
     });
     node.#servers = [open, admin];
     const ports = await Promise.all(node.#servers.map(listen));
