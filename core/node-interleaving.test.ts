@@ -149,8 +149,7 @@ function orderOf({ fields }: Record): string {
 }
 
 function heightOf({ kind, fields }: Record): number {
-  const rungs: unknown = (SCHEMA as { [kind: string]: { status?: unknown } })[kind]?.status;
-  return Array.isArray(rungs) ? rungs.indexOf(fields['status']) : 0;
+  return SCHEMA.kind(kind)?.fields['status']?.values?.indexOf(fields['status'] as string) ?? 0;
 }
 
 for (const cacheRecords of [8, 32, 16_384]) {

@@ -1,11 +1,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { First } from '../crdt/lattice.ts';
-import { type DurableVotes, IssuanceLog } from '../issuance-log/issuance-log.ts';
+import type { DurableVotes } from '../issuance-log/issuance-log.ts';
+import { logOf } from '../issuance-log/replica.ts';
 import { batchesFrom, entriesOfTile, orderName, serialAt } from '../issuance-log/rows.ts';
 import { toBase64 } from '../lib/bytes.ts';
-import type { Transaction } from '../runtime/transaction.ts';
 import { path } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { PRIMITIVES, Rig } from '../testing/rig.ts';
@@ -137,7 +138,8 @@ test('a node that dies between entry and certificate goes on with the same entry
 });
 
 test('when the log goes on after a long pause, certificates are made in portions', () => {
-  const log = new IssuanceLog(policy.log);
+  const node = new Rig({ node: 'a', policy }).node.context;
+  const { log } = logOf(node)!;
   const size = 1024;
   for (let place = 0; place < size; place++) log.awaitOrder(`order:${place}:1`, place, 0);
   const hashes = toBase64(new Uint8Array(256 * 32));
@@ -146,14 +148,13 @@ test('when the log goes on after a long pause, certificates are made in portions
   const get = (kind: string, id: string): object => {
     return { kind, id, fields: kind === 'order' ? order : { hashes } };
   };
-  const tx = { need: () => {}, mark: () => {}, get, primitives: PRIMITIVES };
+  const tx = { node, need: () => {}, mark: () => {}, get, primitives: PRIMITIVES };
   const subtrees = [{ start: 0, end: size, hash: new Uint8Array(32) }];
   const signed = { note: '', signatures: [''] };
   const portion = (): number => {
     const whole = { log: 'log', size, hash: new Uint8Array(32), subtrees };
-    const keeper = { log, node: 'a', cluster: undefined };
     let count = 0;
-    takeProvenOrders(tx as unknown as Transaction, keeper, whole, signed, (orders) => {
+    takeProvenOrders(tx as unknown as Transaction, whole, signed, (orders) => {
       count = orders.length;
     });
     return count;

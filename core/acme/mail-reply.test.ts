@@ -10,7 +10,6 @@ import { Client, type JsonBody, path, type Reply, read } from '../testing/client
 import { Cluster } from '../testing/cluster.ts';
 import { accepted, refused } from '../testing/expect.ts';
 import { POLICY, Rig } from '../testing/rig.ts';
-import type { MailReplyCommand } from './mail-reply.ts';
 
 const MAIL: MailPolicy = {
   from: 'acme@ca.test',
@@ -54,8 +53,7 @@ class Person extends Client {
 
   answer(token: string, response: string, more = {}): JsonBody {
     const reply = { token, from: 'alice@EXAMPLE.com', response, ...more };
-    const command = { kind: 'mail-reply', ...reply } as MailReplyCommand;
-    return read(this.rig.administer(command)!).body;
+    return read(this.rig.administer({ kind: 'mail-reply', ...reply })!).body;
   }
 }
 

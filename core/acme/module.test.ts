@@ -113,8 +113,9 @@ test('an issuance taken up twice makes one certificate', () => {
   const csr = encodeCsr({ names: order['identifiers'], spkiHash: 'k' });
   client.begin(path(order['finalize']), { csr });
   const revived = new Rig({ database: early.database });
-  revived.submit({ kind: 'job', job: 'reissue', nowMs: revived.now.wallMs, afterId: '' });
   assert.is(revived.select({ kind: 'certificate', limit: 9 }).length, 1);
+  const again = new Rig({ database: revived.database });
+  assert.is(again.select({ kind: 'certificate', limit: 9 }).length, 1);
 });
 
 test('what is decided while a start reads what was under way is not taken up', () => {

@@ -1,12 +1,13 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Command } from '../modules.ts';
 import { read } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { Rig } from '../testing/rig.ts';
 
 function ask(
   rig: Rig,
-  command: CaFileCommand,
+  command: Command,
 ): { status: number; body: ReturnType<typeof read>['body'] } {
   const { status, body } = read(rig.administer(command)!);
   return { status, body };

@@ -130,7 +130,8 @@ test('a page that makes no sense does not hold up a request whose nonce was spen
   assert.is(reply(), undefined);
   cluster.deliver();
   assert.is(reply()?.status, 201);
-  assert.ok(b.logs.some(({ message }) => /invalid records with a nonce/.test(message)));
+  const warning = b.logs.find(({ message }) => message === 'rejected invalid data from peer');
+  assert.equal(warning?.fields, { peer: 'a' });
 });
 
 test('an answer that comes twice, or after the client has gone, is taken once', () => {

@@ -24,6 +24,8 @@ export interface Field<T = unknown> {
   readonly shape?: Shape<T> | undefined;
   /** The most UTF-16 code units that it can take, where that is not negligible. */
   readonly maxSize: number;
+  /** The values of a status, in order. */
+  readonly values?: readonly string[];
 }
 
 type FieldTable = { readonly [name: string]: Field };
@@ -73,7 +75,8 @@ export const field = {
   /** A last-writer-wins register. */
   last: <T = Json>(shape?: Shape<T>) => register(LATTICES.last, shape),
   /** A status that only moves towards the last of these values. */
-  status: <T extends string>(...values: readonly T[]) => plain<T>(LATTICES.status(values)),
+  status: <T extends string>(...values: readonly T[]) =>
+    ({ ...plain<T>(LATTICES.status(values)), values }) as Field<T>,
   max: plain<number>(LATTICES.max),
   set: plain<readonly string[]>(LATTICES.set, FIELD_BOUNDS.size),
   lease: plain<Lease>(LATTICES.lease),

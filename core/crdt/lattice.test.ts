@@ -18,7 +18,7 @@ import { VALUES } from './testing/values.ts';
 
 const EARLY = '000000000001-0000-a';
 const LATE = '000000000002-0000-a';
-const STATUS = LATTICES.ladder(['valid', 'deactivated', 'revoked']);
+const STATUS = LATTICES.status(['valid', 'deactivated', 'revoked']);
 
 test('what no honest node makes is refused by every lattice', () => {
   const at = EARLY;

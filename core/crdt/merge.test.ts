@@ -10,7 +10,7 @@ import type { Fields, Record } from './record.ts';
 import { MAX_UNKNOWN_FIELDS } from './schema.ts';
 import { fieldsOf } from './testing/values.ts';
 
-const KINDS = Object.keys(SCHEMA) as Kind[];
+const KINDS = SCHEMA.kinds.map(({ name }) => name);
 const RUNS = runs(300);
 
 /** A tombstone has no other fields: `join` with nothing brings any content into that form. */
@@ -18,7 +18,7 @@ function formed(kind: string, fields: Fields): Fields {
   return joinFields(SCHEMA, kind, fields, fields);
 }
 
-for (const kind of [...KINDS, 'kind-of-tomorrow' as Kind]) {
+for (const kind of [...KINDS, 'kind-of-tomorrow']) {
   const known = KINDS.includes(kind) ? kind : 'lease';
   const fields = fieldsOf(known).map((content) => formed(kind, content));
   const join = (a: Fields, b: Fields): Fields => joinFields(SCHEMA, kind, a, b);
@@ -73,9 +73,9 @@ for (const kind of [...KINDS, 'kind-of-tomorrow' as Kind]) {
       fc.property(fields, fields, (a, b) => {
         const joined = join(a, b);
         if (SCHEMA.isDeletable(kind) && 'deleted' in joined) return;
-        for (const [field, lattice] of Object.entries(SCHEMA[kind] ?? {})) {
-          if (typeof lattice === 'string' || a[field] === undefined) continue;
-          const rungs = lattice as readonly Json[];
+        for (const [field, { values }] of Object.entries(SCHEMA.kind(kind)?.fields ?? {})) {
+          if (values === undefined || a[field] === undefined) continue;
+          const rungs: readonly Json[] = values;
           assert.ok(rungs.indexOf(joined[field]!) >= rungs.indexOf(a[field]!));
         }
       }),

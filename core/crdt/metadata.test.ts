@@ -56,7 +56,7 @@ test('a replica survives as its changes, and a write changes only a few facts', 
     ...written,
     seen: new Map([['b.1', 4]]),
     ahead: new Map([['b.2', 2]]),
-    floor: new Map([['b.1', 1]]),
+    gcWatermark: new Map([['b.1', 1]]),
     peerDay: 3,
     digest: { ...written.digest, horizonDay: 2 },
   };

@@ -202,7 +202,11 @@ test('while deletions are reconciled with one peer, those of another wait', () =
   assert.is(take(cluster, node, 'b', last), 'complete');
   take(cluster, node, 'c', fromC);
   assert.is(node.records.size, 0, 'its birth is covered and it is absent: it was deleted');
-  assert.equal([...node.state.floor], [...floor], 'and this node tells others that it missed it');
+  assert.equal(
+    [...node.state.gcWatermark],
+    [...floor],
+    'and this node tells others that it missed it',
+  );
 });
 
 test('equal vectors with different contents are noticed, and a full fetch heals them', () => {

@@ -43,6 +43,12 @@ function newcomer(cluster: Cluster): { readonly client: Client; readonly nonce: 
   return { client, nonce: client.nonce() };
 }
 
+/** Asks for a barrier, and returns the key under which it will end. */
+function enter(barrier: Barrier): Barrier['nextKey'] {
+  barrier.enter();
+  return barrier.nextKey;
+}
+
 test('what nobody knows is refused once everybody was asked, and only once', () => {
   const cluster = started();
   const client = Client.registered(cluster.rig('b'));
@@ -293,7 +299,7 @@ test('a member that comes back while the others are asked is not taken to have b
 
 test('an answer to an ask from before a wave does not end it', () => {
   const waves = new Barrier();
-  const first = waves.enter();
+  const first = enter(waves);
   assert.is(waves.mayBegin(1_000), true);
   waves.begin(1_000, 'all', ['x', 'y'], ['x']);
   assert.is(waves.answered('x', true), true);
@@ -309,14 +315,14 @@ test('an answer to an ask from before a wave does not end it', () => {
 
 test('who comes during a wave waits for the next one, which keeps its distance', () => {
   const waves = new Barrier();
-  const first = waves.enter();
-  assert.equal(waves.enter(), first);
+  const first = enter(waves);
+  assert.equal(enter(waves), first);
   waves.begin(1_000, 'all', ['x'], ['x']);
-  const second = waves.enter();
+  const second = enter(waves);
   assert.is.not(second.id, first.id);
   assert.is(waves.mayBegin(2_000), false, 'one at a time');
   waves.failed('x');
-  assert.equal(waves.takeEnded(1_010), { key: first, asked: 'in part', late: [] });
+  assert.equal(waves.takeEnded(1_010), { key: first, asked: 'partial', late: [] });
   assert.is(waves.mayBegin(1_010), false);
   assert.is(waves.nextMonoMs, 1_000 + LIMITS.barrierPauseMs);
   assert.is(waves.mayBegin(waves.nextMonoMs), true);
@@ -340,10 +346,10 @@ test('each peer that keeps waves waiting is named when it begins to', () => {
 
 test('a wave ends by itself', () => {
   const waves = new Barrier();
-  const key = waves.enter();
+  const key = enter(waves);
   waves.begin(1_000, 'all', ['x'], ['x']);
   assert.is(waves.nextMonoMs, 1_000 + LIMITS.barrierMs);
-  assert.equal(waves.takeEnded(1_000 + LIMITS.barrierMs), { key, asked: 'in part', late: ['x'] });
+  assert.equal(waves.takeEnded(1_000 + LIMITS.barrierMs), { key, asked: 'partial', late: ['x'] });
   assert.is(waves.nextMonoMs, Number.POSITIVE_INFINITY);
 });
 

@@ -1,8 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { Schema } from '../crdt/schema.ts';
 import { Bootstrap } from './bootstrap.ts';
+import { NODE } from './descriptor.ts';
 
 const SECOND = 1000;
+const SCHEMA = new Schema([NODE]);
 
 /** Peers that were found, and how many others there are to talk to. */
 function whom(
@@ -13,20 +16,20 @@ function whom(
 }
 
 test('a node with a new database does not serve while it has met nobody, however long', () => {
-  const contacts = new Bootstrap(15 * SECOND);
+  const contacts = new Bootstrap(SCHEMA, 15 * SECOND);
   assert.is(contacts.knowsEnough(false, whom(['b'], 1), 0), false);
   assert.is(contacts.knowsEnough(false, whom(['b'], 1), 1e9), false);
 });
 
 test('a node that is as new does not count as somebody who knows, while others may come', () => {
-  const contacts = new Bootstrap(15 * SECOND);
+  const contacts = new Bootstrap(SCHEMA, 15 * SECOND);
   contacts.met('b', false, 0);
   assert.is(contacts.knowsEnough(false, whom(['b'], 1), 29 * SECOND), false);
   assert.is(contacts.knowsEnough(false, whom(['b'], 1), 30 * SECOND), true, 'nobody has come');
 });
 
 test('new nodes begin together as soon as all have met', () => {
-  const contacts = new Bootstrap(15 * SECOND);
+  const contacts = new Bootstrap(SCHEMA, 15 * SECOND);
   contacts.met('b', false, 0);
   assert.is(contacts.knowsEnough(false, whom(['b', 'c'], 0), 1), false);
   contacts.met('c', false, 1);
@@ -34,30 +37,30 @@ test('new nodes begin together as soon as all have met', () => {
 });
 
 test('a node with a new database serves as soon as it has all that one which serves had', () => {
-  const contacts = new Bootstrap(15 * SECOND);
+  const contacts = new Bootstrap(SCHEMA, 15 * SECOND);
   contacts.met('b', true, 0);
   assert.is(contacts.knowsEnough(false, whom(['b', 'c'], 3), 1), true);
 });
 
 test('a node that has served before waits two intervals for anybody, and serves', () => {
-  const contacts = new Bootstrap(15 * SECOND);
+  const contacts = new Bootstrap(SCHEMA, 15 * SECOND);
   assert.is(contacts.knowsEnough(true, whom(['b'], 0), 5 * SECOND), false);
   assert.is(contacts.knowsEnough(true, whom(['b'], 0), 34 * SECOND), false);
   assert.is(contacts.knowsEnough(true, whom(['b'], 0), 35 * SECOND), true);
-  const other = new Bootstrap(15 * SECOND);
+  const other = new Bootstrap(SCHEMA, 15 * SECOND);
   assert.is(other.knowsEnough(true, whom(['b'], 0), 0), false);
   other.met('b', false, 1);
   assert.is(other.knowsEnough(true, whom(['b', 'c'], 0), 2), true);
 });
 
 test('a node without peers serves, and one that serves goes on when peers come', () => {
-  const contacts = new Bootstrap(15 * SECOND);
+  const contacts = new Bootstrap(SCHEMA, 15 * SECOND);
   assert.is(contacts.knowsEnough(false, whom([], 0), 0), true);
   assert.is(contacts.knowsEnough(false, whom(['b'], 0), 1), true);
 });
 
 test('it is looked whether a node may serve when somebody was met, and when patience ends', () => {
-  const contacts = new Bootstrap(15 * SECOND);
+  const contacts = new Bootstrap(SCHEMA, 15 * SECOND);
   const look = (monoMs: number): number => {
     contacts.knowsEnough(false, whom(['b'], 1), monoMs);
     contacts.looked(monoMs);
@@ -71,7 +74,7 @@ test('it is looked whether a node may serve when somebody was met, and when pati
 });
 
 test('a peer is met once', () => {
-  const contacts = new Bootstrap(15 * SECOND);
+  const contacts = new Bootstrap(SCHEMA, 15 * SECOND);
   assert.is(contacts.met('b', true, 0), true);
   assert.is(contacts.met('b', true, 1), false);
 });

@@ -171,7 +171,7 @@ test('tombstones are purged when they are old by all clocks, but never those of 
   assert.not(b.database.has('operator/gone'));
   assert.ok(b.database.has('node/gone'));
   assert.ok(marksOf(b).includes('tombstones were purged'));
-  assert.ok(replicaOf(b).floor.has(origin));
+  assert.ok(replicaOf(b).gcWatermark.has(origin));
 });
 
 test('the log says once for each peer that all it had is here', () => {

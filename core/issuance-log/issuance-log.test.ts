@@ -1,8 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
 import { toBase64 } from '../lib/bytes.ts';
-import type { Transaction } from '../runtime/transaction.ts';
 import { issue } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { PRIMITIVES, Rig } from '../testing/rig.ts';

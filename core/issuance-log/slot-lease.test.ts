@@ -1,9 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Transaction } from '../contract/akamu.ts';
 import type { Record } from '../crdt/record.ts';
-import type { Gossip } from '../gossip/gossip.ts';
 import { Leases } from '../lease/leases.ts';
-import type { Transaction } from '../runtime/transaction.ts';
+import { PRIMITIVES } from '../testing/rig.ts';
 import { IssuanceLog } from './issuance-log.ts';
 import { orderName } from './rows.ts';
 import { holdsSlot } from './slot-lease.ts';
@@ -20,14 +20,18 @@ const SLOT: Record = {
 
 /** Whether `ours` may write at a moment, with this order in the backlog of urgent ones. */
 function mayWrite(monoMs: number, order?: string): boolean {
-  const leases = new Leases({ node: 'ours', ttlMs: TTL_MS, stepMs: 10 });
-  leases.observe(SLOT, 0);
+  const leases = new Leases({ node: 'ours', ttlMs: TTL_MS, stepMs: 10, sha256: PRIMITIVES.sha256 });
+  leases.step(0, { kind: 'stored', record: SLOT, isActive: true });
   const log = new IssuanceLog({ id: 'log', founder: 'ours', intervalMs: 1 });
   const votes = firstVotes(['ours', 'else']);
   log.begin('ours', { votes, head: '', epoch: 0, voter: 'ours', count: 0 }, 0);
   if (order !== undefined) log.orders.add(orderName(order, 'at'));
-  const tx = { get: () => SLOT, now: { wallMs: 0, monoMs } } as unknown as Transaction;
-  return holdsSlot(tx, log, { leases } as unknown as Gossip);
+  const tx = {
+    node: { leases },
+    get: () => SLOT,
+    now: { wallMs: 0, monoMs },
+  } as unknown as Transaction;
+  return holdsSlot(tx, log);
 }
 
 test('nobody writes while the slot is held by another, nor once it lapsed without being asked', () => {

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { claim } from '../crdt/lattice.ts';
+import { claim, type Lease } from '../crdt/lattice.ts';
 import type { Record } from '../crdt/record.ts';
-import { Leases } from './leases.ts';
+import { type LeaseRequest, Leases, leaseOf, mayAct, mayTakeOver } from './leases.ts';
 
 const TTL_MS = 100_000;
 /** Others wait one part in twenty longer. */
@@ -12,10 +12,9 @@ const STEP_MS = 2000;
 const NODES = ['a', 'b', 'c', 'd', 'e'];
 
 const sha256 = (text: string): Uint8Array => createHash('sha256').update(text).digest();
-const ALONE: Candidates = { live: [], sha256 };
 
 function leasesOf(node: string, maxWatched = 99): Leases {
-  return new Leases({ node, ttlMs: TTL_MS, stepMs: STEP_MS, maxWatched });
+  return new Leases({ node, ttlMs: TTL_MS, stepMs: STEP_MS, sha256, maxWatched });
 }
 
 const stamp = (ms: number, node: string): string => {
@@ -29,17 +28,38 @@ function order(id: string, node = 'a', fields: Record['fields'] = {}): Record {
   return { kind: 'order', id, fields: { status: 'processing', owner, ...fields }, dot };
 }
 
-const idsOf = (leases: Leases, monoMs: number, candidates = ALONE): readonly string[] => {
-  return leases.lapsed(monoMs, candidates).map(({ id }) => id);
+const idsOf = (leases: Leases, monoMs: number, live: readonly string[] = []): readonly string[] => {
+  const effects = leases.step(monoMs, { kind: 'tick', live });
+  return effects.flatMap((effect) => (effect.kind === 'expired' ? [effect.key.id] : []));
 };
+
+function store(leases: Leases, record: Record, monoMs: number): void {
+  const isActive = record.fields['status'] === 'processing';
+  leases.step(monoMs, { kind: 'stored', record, isActive });
+}
+
+/** The lease that a request writes, if any. */
+function written(leases: Leases, request: LeaseRequest, monoMs = 0): Lease | undefined {
+  const [effect] = leases.step(monoMs, request);
+  return effect?.kind === 'write' ? leaseOf(effect) : undefined;
+}
+
+function isHeld(leases: Leases, record: Record, monoMs: number): boolean {
+  return mayAct(leases.stateOf(record, monoMs));
+}
+
+/** For how long an expired lease has been unchanged; undefined if it has not expired. */
+function expiredAgeMs(leases: Leases, record: Record, monoMs: number): number | undefined {
+  return mayTakeOver(leases.stateOf(record, monoMs)) ? leases.ageMs(record, monoMs) : undefined;
+}
 
 test('a lease that changes is young again', () => {
   const leases = leasesOf('b');
-  leases.observe(order('x'), 0);
-  leases.observe(order('x', 'a', { certificate: 'something else changed' }), 50_000);
+  store(leases, order('x'), 0);
+  store(leases, order('x', 'a', { certificate: 'something else changed' }), 50_000);
   assert.is(leases.nextMonoMs, LAPSE_MS);
-  const { owner } = leasesOf('a').continued(order('x'), stamp(2, 'a'));
-  leases.observe(order('x', 'a', { owner: { ...owner } }), 60_000);
+  const owner = written(leasesOf('a'), { kind: 'renew', record: order('x'), at: stamp(2, 'a') })!;
+  store(leases, order('x', 'a', { owner: { ...owner } }), 60_000);
   assert.equal(idsOf(leases, LAPSE_MS), []);
   assert.equal(idsOf(leases, 60_000 + LAPSE_MS - 1), []);
   assert.equal(idsOf(leases, 60_000 + LAPSE_MS), ['x']);
@@ -47,11 +67,11 @@ test('a lease that changes is young again', () => {
 
 test('work that ended, expired or never began lapses never', () => {
   const leases = leasesOf('b');
-  leases.observe(order('ended'), 0);
-  leases.observe(order('ended', 'a', { status: 'valid' }), 10);
-  leases.observe(order('swept'), 0);
-  leases.forget({ kind: 'order', id: 'swept' });
-  leases.observe(order('pending', 'a', { status: 'pending' }), 0);
+  store(leases, order('ended'), 0);
+  store(leases, order('ended', 'a', { status: 'valid' }), 10);
+  store(leases, order('swept'), 0);
+  leases.step(10, { kind: 'removed', key: { kind: 'order', id: 'swept' } });
+  store(leases, order('pending', 'a', { status: 'pending' }), 0);
   assert.is(leases.size, 0);
   assert.equal(idsOf(leases, 10 * LAPSE_MS), []);
   assert.is(leases.nextMonoMs, Number.POSITIVE_INFINITY);
@@ -59,28 +79,29 @@ test('work that ended, expired or never began lapses never', () => {
 
 test('the owner stops before anybody else begins, and may begin anew itself', () => {
   const [owner, other] = [leasesOf('a'), leasesOf('b')];
-  for (const leases of [owner, other]) leases.observe(order('x'), 0);
-  assert.is(owner.isHeld(order('x'), TTL_MS - 1), true);
-  assert.is(owner.isHeld(order('x'), TTL_MS), false);
-  assert.is(other.isHeld(order('x'), 0), false);
-  assert.is(other.lapsedMs(order('x'), LAPSE_MS - 1), undefined);
-  assert.is(other.lapsedMs(order('x'), LAPSE_MS), LAPSE_MS);
+  for (const leases of [owner, other]) store(leases, order('x'), 0);
+  assert.is(isHeld(owner, order('x'), TTL_MS - 1), true);
+  assert.is(isHeld(owner, order('x'), TTL_MS), false);
+  assert.is(isHeld(other, order('x'), 0), false);
+  assert.is(expiredAgeMs(other, order('x'), LAPSE_MS - 1), undefined);
+  assert.is(expiredAgeMs(other, order('x'), LAPSE_MS), LAPSE_MS);
   assert.equal(idsOf(owner, LAPSE_MS), ['x']);
 });
 
 test('what its owner gives back others take over at once, one after the other', () => {
   const all = NODES.map((node) => leasesOf(node));
   const [owner] = all;
-  for (const leases of all) leases.observe(order('before'), 0);
-  for (const leases of all) leases.observe(order('x'), 10);
-  const left = order('x', 'a', { owner: owner!.returned(order('x'))! });
-  for (const leases of all) leases.observe(left, 20);
-  assert.is(owner!.isHeld(left, 20), false);
-  assert.is(owner!.returned(left), undefined);
-  const candidates = { live: NODES, sha256 };
+  for (const leases of all) store(leases, order('before'), 0);
+  for (const leases of all) store(leases, order('x'), 10);
+  const left = order('x', 'a', {
+    owner: written(owner!, { kind: 'release', record: order('x') }, 20)!,
+  });
+  for (const leases of all) store(leases, left, 20);
+  assert.is(isHeld(owner!, left, 20), false);
+  assert.is(written(owner!, { kind: 'release', record: left }, 20), undefined);
   const turns = all.map((leases) => {
     return [0, 1, 2, 3, 4].find((at) => {
-      return idsOf(leases, 20 + 1000 * at, candidates).includes('x');
+      return idsOf(leases, 20 + 1000 * at, NODES).includes('x');
     });
   });
   assert.is(turns[0], 4);
@@ -90,10 +111,10 @@ test('what its owner gives back others take over at once, one after the other', 
 
 test('what lapsed in one version has not lapsed in the next', () => {
   const leases = leasesOf('b');
-  leases.observe(order('x'), 0);
+  store(leases, order('x'), 0);
   const next = order('x', 'c');
-  assert.is(leases.lapsedMs(next, LAPSE_MS), undefined);
-  assert.is(leases.lapsedMs(order('y'), LAPSE_MS), undefined);
+  assert.is(expiredAgeMs(leases, next, LAPSE_MS), undefined);
+  assert.is(expiredAgeMs(leases, order('y'), LAPSE_MS), undefined);
 });
 
 test('of the live nodes exactly one is first, and the others follow a step apart', () => {
@@ -102,12 +123,12 @@ test('of the live nodes exactly one is first, and the others follow a step apart
   const firsts = new Set<string>();
   for (const node of NODES) {
     const leases = leasesOf(node);
-    for (const name of names) leases.observe(order(name, 'dead'), 0);
+    for (const name of names) store(leases, order(name, 'dead'), 0);
     for (let step = 0; step < NODES.length; step++) {
-      for (const id of idsOf(leases, LAPSE_MS + step * STEP_MS, { live: NODES, sha256 })) {
+      for (const id of idsOf(leases, LAPSE_MS + step * STEP_MS, NODES)) {
         turns.get(id)!.push(step);
         if (step === 0) firsts.add(node);
-        leases.forget({ kind: 'order', id });
+        leases.step(LAPSE_MS + step * STEP_MS, { kind: 'removed', key: { kind: 'order', id } });
       }
     }
     assert.is(leases.size, 0, `${node} had its turn everywhere`);
@@ -119,19 +140,19 @@ test('of the live nodes exactly one is first, and the others follow a step apart
 test('a node that dies meanwhile holds nobody up for longer than a step', () => {
   const name = Array.from({ length: 99 }, (_, i) => `order-${i}`).find((id) => {
     const leases = leasesOf('b');
-    leases.observe(order(id, 'dead'), 0);
-    return idsOf(leases, LAPSE_MS, { live: ['c'], sha256 }).length === 0;
+    store(leases, order(id, 'dead'), 0);
+    return idsOf(leases, LAPSE_MS, ['c']).length === 0;
   })!;
   const leases = leasesOf('b');
-  leases.observe(order(name, 'dead'), 0);
-  assert.equal(idsOf(leases, LAPSE_MS, { live: ['c'], sha256 }), []);
+  store(leases, order(name, 'dead'), 0);
+  assert.equal(idsOf(leases, LAPSE_MS, ['c']), []);
   assert.is(leases.nextMonoMs, LAPSE_MS + STEP_MS);
-  assert.equal(idsOf(leases, leases.nextMonoMs, { live: ['c'], sha256 }), [name]);
+  assert.equal(idsOf(leases, leases.nextMonoMs, ['c']), [name]);
 });
 
 test('a lease of which nothing came is offered again, a step later', () => {
   const leases = leasesOf('b');
-  leases.observe(order('x'), 0);
+  store(leases, order('x'), 0);
   assert.equal(idsOf(leases, LAPSE_MS), ['x']);
   assert.equal(idsOf(leases, LAPSE_MS + 1), []);
   assert.equal(idsOf(leases, LAPSE_MS + STEP_MS), ['x']);
@@ -139,7 +160,7 @@ test('a lease of which nothing came is offered again, a step later', () => {
 
 test('when a node with much work dies, it is taken over bit by bit', () => {
   const leases = leasesOf('b', 9999);
-  for (let i = 0; i < 1000; i++) leases.observe(order(`order-${i}`), 0);
+  for (let i = 0; i < 1000; i++) store(leases, order(`order-${i}`), 0);
   const taken = new Set<string>();
   for (let pass = 1; taken.size < 1000; pass++) {
     assert.ok(pass <= 4);
@@ -151,52 +172,54 @@ test('when a node with much work dies, it is taken over bit by bit', () => {
 
 test('what finds no room is said to be missing, once', () => {
   const leases = leasesOf('b', 2);
-  for (const id of ['x', 'y', 'z']) leases.observe(order(id), 0);
+  for (const id of ['x', 'y', 'z']) store(leases, order(id), 0);
   assert.is(leases.size, 2);
-  assert.is(leases.takeIncomplete(), true);
-  assert.is(leases.takeIncomplete(), false);
-  leases.observe(order('x', 'a', { status: 'valid' }), 10);
-  leases.observe(order('z'), 20);
-  assert.is(leases.takeIncomplete(), false);
+  assert.equal(leases.step(0, { kind: 'sweep' }), [{ kind: 'rescan' }]);
+  assert.equal(leases.step(0, { kind: 'sweep' }), []);
+  store(leases, order('x', 'a', { status: 'valid' }), 10);
+  store(leases, order('z'), 20);
+  assert.equal(leases.step(20, { kind: 'sweep' }), []);
   assert.equal(idsOf(leases, 20 + LAPSE_MS), ['y', 'z']);
 });
 
 test('a claim is of the next epoch; a start goes on in the same', () => {
   const leases = leasesOf('b');
-  const taken = leases.claimed(order('x', 'a'), stamp(9, 'b')).owner;
+  const taken = written(leases, { kind: 'claim', record: order('x', 'a'), at: stamp(9, 'b') })!;
   assert.equal([taken.epoch, taken.node, taken.renewals], [2, 'b', 0]);
   const own = order('x', 'b');
-  assert.is(leases.isOwn(own), true);
-  const { owner } = leases.continued(own, stamp(9, 'b'));
+  assert.is(leases.stateOf(own, 0), 'held');
+  const owner = written(leases, { kind: 'renew', record: own, at: stamp(9, 'b') })!;
   assert.equal([owner.epoch, owner.claimedAt, owner.renewals], [1, stamp(1, 'b'), 1]);
 });
 
-test('work that began before there were leases belongs to who wrote it', () => {
+test('work that began before there were leases is claimed in the first epoch, or expires', () => {
   const { owner: _, ...fields } = order('x').fields;
   const old = { ...order('x'), fields };
-  assert.is(leasesOf('a').isOwn(old), true);
-  assert.is(leasesOf('b').isOwn(old), false);
-  assert.is(leasesOf('a').continued(old, stamp(9, 'a')).owner.epoch, 1);
+  assert.is(written(leasesOf('a'), { kind: 'renew', record: old, at: stamp(9, 'a') })?.epoch, 1);
   const leases = leasesOf('b');
-  leases.observe(old, 0);
+  store(leases, old, 0);
   assert.equal(idsOf(leases, LAPSE_MS), ['x']);
-  assert.is(leases.lapsedMs(old, LAPSE_MS), LAPSE_MS);
+  assert.is(expiredAgeMs(leases, old, LAPSE_MS), LAPSE_MS);
 });
 
 test('a peer that lies about a released lease of ours stops nothing', () => {
   const released = { ...claim(undefined, stamp(1, 'b'), 'b'), released: true };
-  const { owner } = leasesOf('b').continued(order('x', 'b', { owner: released }), stamp(9, 'b'));
+  const owner = written(leasesOf('b'), {
+    kind: 'renew',
+    record: order('x', 'b', { owner: released }),
+    at: stamp(9, 'b'),
+  })!;
   assert.equal([owner.epoch, owner.released], [2, false]);
 });
 
 test('work that nobody can claim is done without a claim, and offered again when nothing comes of it', () => {
   const leases = leasesOf('b');
-  leases.observe(order('x'), 0);
-  assert.not(leases.isHeld(order('x'), LAPSE_MS));
-  leases.seize({ kind: 'order', id: 'x' }, LAPSE_MS);
-  leases.observe(order('x', 'a', { error: 'of another version' }), LAPSE_MS + 1);
-  assert.ok(leases.isHeld(order('x'), LAPSE_MS + TTL_MS - 1));
-  assert.not(leases.isHeld(order('x'), LAPSE_MS + TTL_MS));
+  store(leases, order('x'), 0);
+  assert.not(isHeld(leases, order('x'), LAPSE_MS));
+  leases.step(LAPSE_MS, { kind: 'seize', key: { kind: 'order', id: 'x' } });
+  store(leases, order('x', 'a', { error: 'of another version' }), LAPSE_MS + 1);
+  assert.ok(isHeld(leases, order('x'), LAPSE_MS + TTL_MS - 1));
+  assert.not(isHeld(leases, order('x'), LAPSE_MS + TTL_MS));
   assert.equal(idsOf(leases, 2 * LAPSE_MS - 1), []);
   assert.equal(idsOf(leases, 2 * LAPSE_MS), ['x']);
 });

@@ -1,7 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../lib/json.ts';
-import { EMPTY_PAGE } from './audit-page.ts';
+import { AUDIT, EMPTY_PAGE } from './audit-page.ts';
+
+const isAuditPage = AUDIT.fields.page.shape!;
 
 test('of what a peer sends only pages are taken for pages', () => {
   assert.ok(isAuditPage(EMPTY_PAGE));

@@ -145,7 +145,7 @@ test('kinds do not mix', () => {
 });
 
 test('what passes by a load under way is kept, so that the answer does not hide it', () => {
-  const cache = new Cache(8, 1024);
+  const cache = new Cache(8, 1024, true, ['order']);
   const load = cache.beginLoad();
   cache.pass(version('a', 2));
   cache.fill(key('a'), version('a', 1));
@@ -163,7 +163,7 @@ test('of many that pass, the warm ones are replaced and the others are not kept'
 });
 
 test('where the database held nothing, what was never written does not exist', () => {
-  const cache = new Cache(8, 65_536);
+  const cache = new Cache(8, 65_536, true, ['order']);
   assert.is(cache.get(key('never')), null);
   cache.pass(version('passed', 1));
   assert.is(cache.get(key('passed')), undefined, 'it has to be asked for');

@@ -21,8 +21,8 @@ const stored = (key: RecordKey): Record => {
 };
 
 const job = (): Task => {
-  const input = { kind: 'job', job: 'sweep-order', nowMs: 0, afterId: '' } as const;
-  return { input, memory: freshMemory(input, { wallMs: 0, monoMs: 0 }), loads: 0, missed: [] };
+  const memory = freshMemory({ wallMs: 0, monoMs: 0 });
+  return { name: 'expire-order', request: undefined, isScan: false, memory, loads: 0, missed: [] };
 };
 
 /**

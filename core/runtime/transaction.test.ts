@@ -12,8 +12,7 @@ const REPLICA = emptyReplica(SCHEMA, 'a.1', 'boot');
 const SELECTION = { kind: 'order', owner: 'me', limit: 2 };
 
 function memory(entropy: Uint8Array = new Uint8Array(32)): Memory {
-  const web = { method: 'POST', target: '/', contentType: '', body: '' };
-  return freshMemory({ kind: 'request', request: 1, web, entropy }, { wallMs: 5, monoMs: 5 });
+  return freshMemory({ wallMs: 5, monoMs: 5 }, entropy);
 }
 
 function transaction(
@@ -22,18 +21,18 @@ function transaction(
   recent?: Recent,
 ): Transaction {
   let stamps = 0;
-  const now = { wallMs: 10, monoMs: 20 };
-  const nextStamp = (): string => `stamp-${++stamps}`;
-  const setting = {
-    now,
-    primitives: PRIMITIVES,
-    cache,
+  const node = {
+    options: { node: 'a', replica: REPLICA, policy: undefined, primitives: PRIMITIVES },
+    policy: undefined,
+    now: { wallMs: 10, monoMs: 20 },
     replica: REPLICA,
-    isSingleNode: true,
-    isReady: true,
-    tag: 'node',
+    gossip: undefined,
+    leases: undefined,
+    unready: undefined,
+    slots: new Map(),
   };
-  return new Transaction({ ...setting, recent, nextStamp }, kept);
+  const nextTimestamp = (): string => `stamp-${++stamps}`;
+  return new Transaction({ node, cache, recent, nextTimestamp, membershipChanged: () => {} }, kept);
 }
 
 function answerSelection(kept: Memory, selections: readonly (readonly Record[])[]): void {
@@ -151,7 +150,7 @@ test('effects, notices and removals are collected in order', () => {
   tx.forget({ kind: 'order', id: 'a' });
   tx.notify({ kind: 'crl', id: 'b' });
   assert.equal(
-    tx.effects.map((effect) => effect.kind === 'log' && [effect.message, effect.fields]),
+    tx.effects.map((effect) => 'message' in effect && [effect.message, effect.fields]),
     [
       ['first', {}],
       ['second', { n: 1 }],
@@ -173,9 +172,9 @@ test('rows of origins miss together, and are remembered', () => {
 
 test('rows belong to the replica of the moment they were asked for', () => {
   const kept = memory();
-  assert.is(transaction(new Cache(8), kept).instant, REPLICA);
-  kept.instant = { ...REPLICA, seq: 7 };
-  assert.is(transaction(new Cache(8), kept).instant.seq, 7);
+  assert.is(transaction(new Cache(8), kept).snapshot, REPLICA);
+  kept.snapshot = { ...REPLICA, seq: 7 };
+  assert.is(transaction(new Cache(8), kept).snapshot.seq, 7);
 });
 
 test('a stored version is the one before what this handler wrote', () => {
@@ -200,7 +199,7 @@ test('rows that are remembered are of the instant at which they were first asked
   const range = { origin: 'a.1', afterSeq: 0, limit: 5 };
   const first = transaction(new Cache(8), kept, recent);
   assert.equal(first.ranges([range]), [[record('x', {})]]);
-  assert.is(kept.instant, REPLICA);
+  assert.is(kept.snapshot, REPLICA);
   recent.remove(record('x', {}));
   assert.equal(transaction(new Cache(8), kept, recent).ranges([range]), [[record('x', {})]]);
   assert.equal(transaction(new Cache(8), memory(), recent).ranges([range]), [[]]);
@@ -215,7 +214,7 @@ test('of ranges of which one is not remembered, all are asked for', () => {
   const kept = memory();
   const miss = missed(() => transaction(new Cache(8), kept, recent).ranges([known, unknown]));
   assert.equal(miss.ranges, [known, unknown]);
-  assert.is(kept.instant, undefined);
+  assert.is(kept.snapshot, undefined);
 });
 
 test.run();

@@ -6,11 +6,9 @@ import { type Task, WaitingRoom } from './waiting-room.ts';
 const ORDER = { kind: 'order', id: 'o' };
 const OTHER = { kind: 'order', id: 'p' };
 
-function job(request: number): Task {
-  const web = { method: 'POST', target: '/', contentType: '', body: '' };
-  const entropy = new Uint8Array(32);
-  const input = { kind: 'request', request, web, entropy } as const;
-  return { input, memory: freshMemory(input, { wallMs: 0, monoMs: 0 }), loads: 0, missed: [] };
+function job(request: number | undefined): Task {
+  const memory = freshMemory({ wallMs: 0, monoMs: 0 });
+  return { name: 'test', request, isScan: false, memory, loads: 0, missed: [] };
 }
 
 test('nobody leaves an empty room', () => {
@@ -68,10 +66,12 @@ test('a request whose client has gone does not come back', () => {
   assert.equal(room.leave(ORDER), [two]);
 });
 
-test('only a request has a number', () => {
-  assert.is(isRequest(job(7), 7), true);
-  assert.is(isRequest(job(7), 8), false);
-  assert.is(isRequest({ ...job(7), input: { kind: 'tick' } }, 7), false);
+test('only the request with that number is abandoned', () => {
+  const room = new WaitingRoom();
+  const [other, internal] = [job(8), job(undefined)];
+  for (const task of [job(7), other, internal]) room.enter(task, ORDER, 100);
+  room.abandon(7);
+  assert.equal(room.leave(ORDER), [other, internal]);
 });
 
 test.run();

@@ -4,6 +4,7 @@
 import * as fc from 'fast-check';
 import type { Json } from '../../lib/json.ts';
 import { SCHEMA } from '../../modules.ts';
+import { LATTICES } from '../lattice.ts';
 import type { Fields } from '../record.ts';
 
 const stamp = fc
@@ -37,9 +38,11 @@ export const VALUES: { readonly [lattice: string]: fc.Arbitrary<Json> } = {
 };
 
 /** Any subset of a kind's fields, and some that the schema does not know. */
-export function fieldsOf(kind: keyof typeof SCHEMA): fc.Arbitrary<Fields> {
-  const known = Object.entries(SCHEMA[kind]).map(([field, lattice]) => {
-    return [field, typeof lattice === 'string' ? VALUES[lattice]! : fc.constantFrom(...lattice)];
+export function fieldsOf(kind: string): fc.Arbitrary<Fields> {
+  const known = Object.entries(SCHEMA.kind(kind)!.fields).map(([field, { lattice, values }]) => {
+    if (values !== undefined) return [field, fc.constantFrom(...values)];
+    const [name] = Object.entries(LATTICES).find(([, each]) => each === lattice)!;
+    return [field, VALUES[name]!];
   });
   const unknown = ['x-new', 'x-other'].map((field) => [field, VALUES['opaque']!]);
   return fc
