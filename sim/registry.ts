@@ -3,6 +3,7 @@
 
 import { clients } from './actor/client.ts';
 import { planClients } from './actor/client-plan.ts';
+import { planJobs } from './actor/jobs.ts';
 import { operators, planOperators, planRotations } from './actor/operator.ts';
 import { planLogins, planStaff } from './actor/operator-accounts.ts';
 import { planRecalls } from './actor/recalls.ts';
@@ -26,6 +27,7 @@ export const PLANNERS: readonly Planner[] = [
   planLogins,
   planRecalls,
   planTasks,
+  planJobs,
 ];
 export const ACTORS: readonly ActorFactory[] = [clients, operators];
 

@@ -1,6 +1,7 @@
-// The notifications module: what has been sent, and which node sends next.
+// The notifications module: which notifications are due or sent, and which node sends them.
 
 import type { Module } from '../contract/akamu.ts';
+import { dueNotices } from './due.ts';
 import { NOTICE, noteNotices } from './sent.ts';
 import { JOBS_LEASE, takeDuty } from './singleton.ts';
 
@@ -8,6 +9,7 @@ export const notifications = {
   kinds: [NOTICE],
   commands: {
     'take-duty': { run: takeDuty, runsUnready: true },
+    'due-notices': { run: dueNotices, runsUnready: true },
     'note-notices': { run: noteNotices },
   },
   // An expired lease needs no action: the next node to poll takes it over.

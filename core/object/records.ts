@@ -8,6 +8,7 @@ import { identifierKey } from '../contract/identifier.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Primitives } from '../contract/primitives.ts';
 import { CHALLENGE_TYPES, type ChallengeType, type OfferedType } from '../contract/validation.ts';
+import { isTimestamp, timestampMs } from '../crdt/hlc.ts';
 import type { Value } from '../crdt/kind.ts';
 import type { Draft, RecordKey } from '../crdt/record.ts';
 import { toBase64Url } from '../lib/bytes.ts';
@@ -58,6 +59,12 @@ export function authorizationSpec(authorization: Draft): AuthorizationSpec {
 
 export function certificateSpec(certificate: Draft): CertificateSpec {
   return CERTIFICATE.read(certificate, 'made')!;
+}
+
+/** When a certificate was stored; its validity begins earlier. */
+export function issuedMsOf(record: Draft): number {
+  const at = (record.fields['made'] as { readonly at?: unknown } | undefined)?.at;
+  return isTimestamp(at) ? timestampMs(at) : certificateSpec(record).notBeforeMs;
 }
 
 /**

@@ -1,6 +1,7 @@
 // The revocation module: what operators can do about certificates that must no longer be trusted.
 
 import type { Module } from '../contract/akamu.ts';
+import { advanceRecalls } from './advance.ts';
 import { changeRecall } from './recall.ts';
 import { revokeSerial } from './revoke.ts';
 
@@ -10,5 +11,6 @@ export const revocation = {
     recall: { run: changeRecall },
     'end-recall': { run: changeRecall },
     'note-replaced': { run: changeRecall },
+    'advance-recalls': { run: advanceRecalls },
   },
 } satisfies Module;

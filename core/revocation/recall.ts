@@ -13,10 +13,11 @@ import { last } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
 import { audit } from '../object/audit-trail.ts';
 import { endKey, findEnd, isEnded, recallOf } from '../object/recall.ts';
-import { certificateSpec, issuedCertificate, storedStatus } from '../object/records.ts';
+import { issuedCertificate } from '../object/records.ts';
 import { isRevocationReason } from '../object/revocation-reason.ts';
 import type { Refusal } from '../runtime/result.ts';
 import { done, refusal } from '../runtime/result.ts';
+import { isValid } from './replacement.ts';
 
 export type RecallCommand =
   | {
@@ -48,7 +49,9 @@ export function changeRecall(tx: Transaction, command: RecallCommand, by = 'loca
   const { serials } = command;
   tx.need(serials.map((id) => ({ kind: 'certificate', id })));
   const found = serials.map((serial) => issuedCertificate(tx, serial));
-  const current = found.filter((one): one is Draft => one !== undefined && isCurrent(tx, one));
+  const current = found.filter(
+    (one): one is Draft => one !== undefined && isValid(one, tx.now.wallMs),
+  );
   const isWhole = command.kind === 'end-recall' && command.isWhole === true;
   if (isWhole) endWhole(tx, command.recall);
   const changed = current.filter((certificate) => write(tx, certificate, command));
@@ -90,12 +93,6 @@ function faultOf(command: RecallCommand): Refusal | undefined {
     'the explanation is not a valid URL',
     `use an http:// or https:// URL of at most ${MAX_URL} characters`,
   );
-}
-
-/** Whether there is anything left to renew or revoke. */
-function isCurrent(tx: Transaction, certificate: Draft): boolean {
-  const { notAfterMs } = certificateSpec(certificate);
-  return storedStatus(certificate, 'status') !== 'revoked' && notAfterMs > tx.now.wallMs;
 }
 
 /** No clock decides whether it comes after the beginning: that one may have been ahead. */

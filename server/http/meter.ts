@@ -95,6 +95,8 @@ const SILENT: ReadonlySet<string> = new Set([
   'take-duty',
   'leave',
   'note-replaced',
+  'advance-recalls',
+  'due-notices',
   'note-notices',
   'tokenless',
 ]);

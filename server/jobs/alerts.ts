@@ -1,9 +1,15 @@
-// What operators should hear of: certificates that end and were not renewed, CAs that end, members that
-// are away, an issuance log that stands still, disks that fill.
-// Invariant: names that clients chose stand in lines of their own and never in a title.
+// Takes the readings that notifications depend on, and words the notification for each.
+// core/notifications/due.ts decides which of them are sent.
+// Invariant: names that clients chose appear on their own lines, never in a title.
 
 import type { LogStatus } from '../../core/issuance-log/status.ts';
-import { DAY_MS } from '../../core/lib/time.ts';
+import {
+  CERTIFICATES,
+  caWarningDays,
+  isNewlyExpiring,
+  MAX_LEFT_MS,
+  type Reading,
+} from '../../core/notifications/due.ts';
 import { firstOf } from '../../io/printable.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Room } from '../host/disk.ts';
@@ -19,23 +25,12 @@ export interface Finding {
   readonly lines: readonly string[];
 }
 
-/** What is the case now, and ids of what is not. */
-export interface Findings {
-  readonly found: readonly Finding[];
-  readonly fine: readonly string[];
+/** A reading, and the notification to send if the core finds it due. */
+export interface Alert extends Finding {
+  readonly reading: Reading;
 }
 
-const MINUTE_MS = 60_000;
 const MAX_VOTERS = 20;
-/** Some minutes are a restart. */
-const AWAY_MS = 5 * MINUTE_MS;
-/** Clients renew in the last third; who has not in the last sixth has a fault. */
-const LAST_PART = 6;
-const MAX_LEFT_MS = 14 * DAY_MS;
-/** Days before the end of a CA at which it is said, each once. */
-const CA_DAYS = [1, 7, 30, 90] as const;
-const SHORT_PART = 0.1;
-const ENOUGH_PART = 0.12;
 /** Names in one message; of the rest it has the number. */
 const MAX_LINES = 50;
 const MAX_NAMES = 3;
@@ -60,7 +55,7 @@ export async function endingCertificates(
   let after: Place | undefined;
   do {
     const { items, next } = await findCertificates(reader, { ...search, after }, nowMs);
-    const ending = items.filter((item) => isNewlyEnding(item, sinceMs, nowMs));
+    const ending = items.filter((item) => isNewlyExpiring(item, sinceMs, nowMs));
     count += ending.length;
     lines.push(...ending.slice(0, MAX_LINES - lines.length).map(lineOf));
     after = next === null ? undefined : readPlace(next);
@@ -69,7 +64,7 @@ export async function endingCertificates(
   const rest = count > MAX_LINES ? [`and ${count - MAX_LINES} more`] : [];
   const which = count === 1 ? '1 certificate expires' : `${count} certificates expire`;
   return {
-    id: 'certificates',
+    id: CERTIFICATES,
     title: `${which} soon and ${count === 1 ? 'has' : 'have'} not been renewed`,
     lines: [...lines, ...rest, 'List them: akamu cert list --not-renewed --within 14'],
   };
@@ -79,15 +74,8 @@ function lineOf({ names, notAfterMs, serial }: CertificateItem): string {
   return `${dayOf(notAfterMs)}  ${firstOf(names, MAX_NAMES).join(', ')}  (${serial.slice(0, 12)})`;
 }
 
-function isNewlyEnding(item: CertificateItem, sinceMs: number, nowMs: number): boolean {
-  const { notBeforeMs, notAfterMs } = item;
-  const leftMs = Math.min(MAX_LEFT_MS, (notAfterMs - notBeforeMs) / LAST_PART);
-  const lastMs = notAfterMs - leftMs;
-  return lastMs > sinceMs && lastMs <= nowMs;
-}
-
-export function endingCas(authorities: Authorities, nowMs: number): Findings {
-  const found = [...authorities.values()].flatMap((first): readonly Finding[] => {
+export function endingCas(authorities: Authorities, nowMs: number): readonly Alert[] {
+  return [...authorities.values()].flatMap((first) => {
     const { startsMs, expiresMs, rootExpiresMs } = issuingOf(first, nowMs);
     const lifeMs = expiresMs - startsMs;
     const ends = [
@@ -96,83 +84,68 @@ export function endingCas(authorities: Authorities, nowMs: number): Findings {
     ] as const;
     return ends.flatMap(([key, what, endMs, then]) => {
       const leftMs = endMs - nowMs;
-      const days = CA_DAYS.find((each) => leftMs < each * DAY_MS);
-      if (days === undefined || leftMs > lifeMs / 3) return [];
+      const days = caWarningDays(leftMs, lifeMs);
+      if (days === undefined) return [];
       const verb = leftMs <= 0 ? 'expired' : 'expires';
-      const id = `ca/${first.id}/${key}/${endMs}/${leftMs <= 0 ? 0 : days}`;
+      const id = `ca/${first.id}/${key}/${endMs}/${days}`;
       const title = `The ${what} certificate of CA "${first.id}" ${verb} on ${dayOf(endMs)}`;
-      return [{ id, title, lines: [`To fix: run akamu ca renew${then}`] }];
+      const reading = { kind: 'fault', isPresent: true } as const;
+      return [{ id, title, lines: [`To fix: run akamu ca renew${then}`], reading }];
     });
   });
-  return { found, fine: [] };
 }
 
-/** `upMs`: for how long this node has looked. */
-export async function awayMembers(node: OperatorSide, upMs: number): Promise<Findings> {
-  if (node.cluster === undefined) return { found: [], fine: [] };
-  const answer = await node.command({ kind: 'status' });
-  if (!answer?.ok) return { found: [], fine: [] };
-  const { members } = answer.value;
-  const own = node.cluster.descriptor.node;
-  const others = members.filter((member) => member.node !== own);
-  const away = others.filter(({ reachable, lastExchangeMs }) => {
-    return reachable !== true && (lastExchangeMs ?? upMs) >= AWAY_MS;
-  });
+/** `upMs` stands in for the downtime of a member that this process has never reached. */
+export async function memberAlerts(node: OperatorSide, upMs: number): Promise<readonly Alert[]> {
+  const answer = node.cluster && (await node.command({ kind: 'status' }));
+  if (!answer?.ok) return [];
+  const others = answer.value.members.filter(
+    ({ node: id }) => id !== node.cluster?.descriptor.node,
+  );
+  return others.map(({ node: id, url, reachable, lastExchangeMs }) => ({
+    id: `member/${id}`,
+    title: `The node at ${url} is unreachable`,
+    lines: ['Check it: akamu cluster status', `If it is permanently gone: akamu node remove ${id}`],
+    reading: { kind: 'outage', downMs: reachable === true ? null : (lastExchangeMs ?? upMs) },
+  }));
+}
+
+/** `downMs`: how long this node has seen the issuance log stalled; null if it is not. */
+export function stalledLog({ stopped, voters }: LogStatus, downMs: number | null): Alert {
+  const absent = voters.filter(({ votes }) => !votes);
+  const reasons = absent.map(({ node, url, reason }) => `${url ?? node}: ${reason}`);
+  const fix = voters.length === 1 ? 'restore the missing data' : 'bring these nodes back';
+  const lines = [
+    stopped ?? '',
+    ...firstOf(reasons, MAX_VOTERS),
+    'Other certificates are still issued; orders with the mtc profile are on hold.',
+    `To fix: ${fix}. If you cannot, see “After a restore” in docs/issuance-log.md.`,
+  ];
+  const reading = { kind: 'outage', downMs } as const;
+  return { id: 'log', title: 'The issuance log is stalled', lines, reading };
+}
+
+/** Concerns only this node: the others keep the log going. */
+export function pausedLog(name: string, fault: string | undefined): Alert {
+  const fix =
+    'To fix: give the server read and write access to that path. The log resumes automatically.';
   return {
-    found: away.map(({ node: id, url }) => ({
-      id: `member/${id}`,
-      title: `The node at ${url} is unreachable`,
-      lines: [
-        'Check it: akamu cluster status',
-        `If it is permanently gone: akamu node remove ${id}`,
-      ],
-    })),
-    fine: others
-      .filter(({ reachable }) => reachable === true)
-      .map(({ node: id }) => `member/${id}`),
+    id: `log/${name}`,
+    title: `The issuance log is paused on ${name}`,
+    lines: [fault ?? '', fix],
+    reading: { kind: 'fault', isPresent: fault !== undefined },
   };
 }
 
-/** The issuance log. `stillMs`: for how long it stands still, as far as this node has looked. */
-export function stillLog({ stopped, voters }: LogStatus, stillMs: number): Findings {
-  if (stopped === null) return { found: [], fine: ['log'] };
-  if (stillMs < AWAY_MS) return { found: [], fine: [] };
-  const absent = voters.filter(({ votes }) => !votes);
-  const reasons = absent.map(({ node, url, reason }) => `${url ?? node}: ${reason}`);
-  const who = firstOf(reasons, MAX_VOTERS);
-  const fix = voters.length === 1 ? 'restore the missing data' : 'bring these nodes back';
-  const lines = [
-    ...[
-      stopped,
-      ...who,
-      'Other certificates are still issued; orders with the mtc profile are on hold.',
-    ],
-    `To fix: ${fix}. If you cannot, see “After a restore” in docs/issuance-log.md.`,
-  ];
-  return { found: [{ id: 'log', title: 'The issuance log is stalled', lines }], fine: [] };
-}
-
-/** Of this node alone: the others keep the log. */
-export function pausedLog(name: string, fault: string | undefined): Findings {
-  const id = `log/${name}`;
-  if (fault === undefined) return { found: [], fine: [id] };
-  const fix =
-    'To fix: give the server read and write access to that path. The log resumes automatically.';
-  const title = `The issuance log is paused on ${name}`;
-  return { found: [{ id, title, lines: [fault, fix] }], fine: [] };
-}
-
-/** Of this node alone: nobody else knows its disk. */
-export function fullDisk(name: string, { freeBytes, diskBytes }: Room): Findings {
-  const id = `disk/${name}`;
-  const part = freeBytes / diskBytes;
-  if (part > ENOUGH_PART) return { found: [], fine: [id] };
-  if (part >= SHORT_PART) return { found: [], fine: [] };
-  const free = `Free space: ${Math.floor(freeBytes / 2 ** 20)} MiB (${Math.floor(100 * part)}%)`;
-  const why = 'The node stops serving when the disk is full.';
+/** Each node reports its own disk, which the others cannot see. */
+export function fullDisk(name: string, { freeBytes, diskBytes }: Room): Alert {
+  const freePart = freeBytes / diskBytes;
+  const free = `Free space: ${Math.floor(freeBytes / 2 ** 20)} MiB (${Math.floor(100 * freePart)}%)`;
   return {
-    found: [{ id, title: `The database disk on ${name} is almost full`, lines: [free, why] }],
-    fine: [],
+    id: `disk/${name}`,
+    title: `The database disk on ${name} is almost full`,
+    lines: [free, 'The node stops serving when the disk is full.'],
+    reading: { kind: 'disk', freePart },
   };
 }
 

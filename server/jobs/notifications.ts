@@ -1,26 +1,24 @@
-// Tells operators what they should hear of, once for the whole cluster: over each way whatever it has not
-// yet taken. There is no queue: what is still the case is found again, and told then.
-// Invariant: something counts as told only once a receiver has taken it. A node that dies in between
-// leaves it to the next one, which tells it again.
+// The notification job: takes readings, asks the core which notifications are due, and delivers them
+// over each channel. There is no queue: a problem that persists is found again.
+// Invariant: a notification counts as sent only once a receiver has accepted it. If the node crashes
+// before recording that, the next node sends it again.
 
 import { LIMITS } from '../../core/contract/limits.ts';
-import { toldIn } from '../../core/notifications/sent.ts';
 import type { Config } from '../../io/config/index.ts';
 import type { Log } from '../../io/log.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Room } from '../host/disk.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import type { Authorities } from '../node/policy.ts';
-import { recordsOf } from '../records/find.ts';
 import {
-  awayMembers,
+  type Alert,
   endingCas,
   endingCertificates,
   type Finding,
-  type Findings,
   fullDisk,
+  memberAlerts,
   pausedLog,
-  stillLog,
+  stalledLog,
 } from './alerts.ts';
 import { type Message, messageOf, type Way, waysOf } from './message.ts';
 import type { Task } from './singleton.ts';
@@ -77,17 +75,16 @@ class NoticeDesk {
   async tellForAll(node: OperatorSide): Promise<void> {
     const nowMs = this.#nowMs();
     const cas = endingCas(this.#options.authorities, nowMs);
-    const members = await awayMembers(node, nowMs - this.#sinceMs);
-    const findings = joined([cas, members, await this.#log(node, nowMs)]);
-    for (const way of this.#ways()) await this.#tell(node, way, findings, true);
+    const members = await memberAlerts(node, nowMs - this.#sinceMs);
+    const alerts = [...cas, ...members, ...(await this.#log(node, nowMs))];
+    for (const way of this.#ways()) await this.#tell(node, way, alerts, true);
   }
 
-  async #log(node: OperatorSide, nowMs: number): Promise<Findings> {
+  async #log(node: OperatorSide, nowMs: number): Promise<readonly Alert[]> {
     const answer = node.log && (await node.command({ kind: 'log-status' }));
-    if (!answer?.ok) return joined([]);
-    const standing = answer.value;
-    this.#stillMs = standing.stopped === null ? undefined : (this.#stillMs ?? nowMs);
-    return stillLog(standing, nowMs - (this.#stillMs ?? nowMs));
+    if (!answer?.ok) return [];
+    this.#stillMs = answer.value.stopped === null ? undefined : (this.#stillMs ?? nowMs);
+    return [stalledLog(answer.value, this.#stillMs === undefined ? null : nowMs - this.#stillMs)];
   }
 
   async tellOfItself(node: OperatorSide): Promise<void> {
@@ -100,23 +97,31 @@ class NoticeDesk {
       ...(mtc.enabled ? [pausedLog(name, logFault)] : []),
     ];
     if (all.length === 0) return;
-    for (const way of this.#ways()) await this.#tell(node, way, joined(all), false);
+    for (const way of this.#ways()) await this.#tell(node, way, all, false);
   }
 
-  async #tell(node: OperatorSide, way: Way, findings: Findings, isForAll: boolean): Promise<void> {
+  async #tell(
+    node: OperatorSide,
+    way: Way,
+    alerts: readonly Alert[],
+    isForAll: boolean,
+  ): Promise<void> {
     const nowMs = this.#nowMs();
     if (nowMs < (this.#patience.get(way.name)?.untilMs ?? 0)) return;
     const idOf = (id: string): string => `${way.name}/${id}`;
-    const ids = [...findings.found.map(({ id }) => id), ...findings.fine, 'certificates'];
-    const records = await recordsOf(this.#options.reader, 'notice', ids.map(idOf));
-    const memory = (id: string): ReturnType<typeof toldIn> => {
-      const { toldMs, overMs } = toldIn(records.get(idOf(id)) ?? { fields: {} });
-      return { toldMs: Math.max(toldMs, this.#unnoted.get(idOf(id)) ?? 0), overMs };
-    };
-    const isTold = (id: string): boolean => memory(id).toldMs > memory(id).overMs;
-    const fresh: Finding[] = findings.found.filter(({ id }) => !isTold(id));
+    const answer = await node.command({
+      kind: 'due-notices',
+      way: way.name,
+      readings: Object.fromEntries(alerts.map(({ id, reading }) => [id, reading])),
+      unsaved: Object.fromEntries(this.#unnoted),
+    });
+    if (!answer?.ok) return;
+    const { due, over, certificatesSinceMs: toldMs } = answer.value;
+    const overMsOf = new Map(due.map(({ id, overMs }) => [id, overMs]));
+    const fresh = alerts
+      .filter(({ id }) => overMsOf.has(id))
+      .map(({ id, title, lines }): Finding => ({ id, title, lines }));
     const { reader } = this.#options;
-    const { toldMs } = memory('certificates');
     // What lasts for hours would be over before the next search.
     const isDue =
       isForAll &&
@@ -128,15 +133,14 @@ class NoticeDesk {
     }
     const told = fresh.slice(0, LIMITS.noticesAtOnce);
     if (told.length > 0) {
-      const overMs = told.map(({ id }) => memory(id).overMs);
+      const overMs = told.map(({ id }) => overMsOf.get(id) ?? 0);
       const message = messageOf(this.#options.config().baseUrl, told, overMs);
       if (!(await this.#send(way, message, nowMs))) return;
     }
     for (const { id } of told) this.#unnoted.set(idOf(id), nowMs);
     await this.#noteTold(node);
     if (isDue) this.#lookedMs.set(way.name, nowMs);
-    const over = findings.fine.filter(isTold).slice(0, LIMITS.noticesAtOnce);
-    await note(node, over.map(idOf), 'over', nowMs);
+    await note(node, over.slice(0, LIMITS.noticesAtOnce).map(idOf), 'over', nowMs);
   }
 
   async #noteTold(node: OperatorSide): Promise<void> {
@@ -174,13 +178,6 @@ class NoticeDesk {
   #nowMs(): number {
     return (this.#options.nowMs ?? Date.now)();
   }
-}
-
-function joined(all: readonly Findings[]): Findings {
-  return {
-    found: all.flatMap(({ found }) => found),
-    fine: all.flatMap(({ fine }) => fine),
-  };
 }
 
 async function note(

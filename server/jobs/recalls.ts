@@ -1,18 +1,11 @@
-// Goes through the certificates that are under recall: notes which of them were replaced, and revokes those
-// whose time has come (core/revocation/recall.ts). Of a recall that was ended it finishes the end, if the node
-// that was asked for it has died.
-// Invariant: a certificate is revoked only if its own record says so at that moment.
+// The recall job: pages through the recalled certificates and passes them to the core, which decides
+// what happens to each (core/revocation/advance.ts).
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { valueOf } from '../../core/crdt/lattice.ts';
-import type { Record } from '../../core/crdt/record.ts';
-import { recallOf } from '../../core/object/recall.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import {
   type Cursor,
-  endedAmong,
-  isDue,
   type ReplacedByName,
   recalledAfter,
   replacedAmong,
@@ -41,35 +34,21 @@ async function goThrough(node: OperatorSide, reader: Reader, nowMs: () => number
   for (;;) {
     const startedMs = performance.now();
     const page = await recalledAfter(reader, cursor, nowMs());
-    const records = await withoutEnded(node, reader, page.records);
-    const serials = await replacedAmong(reader, records, nowMs(), cache);
-    if (serials.length > 0) await node.command({ kind: 'note-replaced', serials });
-    for (const record of records) {
-      if (!isDue(record, nowMs())) continue;
-      const { id, reason } = recallOf(record)!;
-      // An operator may have thought better of it since the page was read.
-      const recall = valueOf(record.fields['recall'])!;
-      await node.command({ kind: 'revoke', serial: record.id, reason, recall }, `recall ${id}`);
+    const replaced = await replacedAmong(reader, page.records, nowMs(), cache);
+    let serials = page.records.map(({ id }) => id);
+    while (serials.length > 0) {
+      const result = await node.command({
+        kind: 'advance-recalls',
+        serials,
+        replaced,
+        atMs: nowMs(),
+      });
+      // The next pass retries a page that failed.
+      serials = result?.ok ? result.value.remaining : [];
     }
     cursor = page.next;
     if (cursor === undefined) return;
     const pauseMs = Math.max(MIN_PAUSE_MS, PAUSES * (performance.now() - startedMs));
     await sleep(pauseMs, undefined, { ref: false });
   }
-}
-
-async function withoutEnded(
-  node: OperatorSide,
-  reader: Reader,
-  records: readonly Record[],
-): Promise<readonly Record[]> {
-  const recalls = new Map(records.map((record) => [record, recallOf(record)!]));
-  const ended = await endedAmong(reader, [...recalls.values()]);
-  const isOver = (record: Record): boolean => ended.has(recalls.get(record)!);
-  for (const recall of new Set([...ended].map(({ id }) => id))) {
-    const own = records.filter((record) => isOver(record) && recalls.get(record)!.id === recall);
-    const serials = own.map(({ id }) => id);
-    await node.command({ kind: 'end-recall', recall, serials }, `recall ${recall}`);
-  }
-  return records.filter((record) => !isOver(record));
 }

@@ -10,7 +10,7 @@ import { createLog } from '../../io/log.ts';
 import type { OpenedCa } from '../ca/ca.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import { until } from '../testing/member.ts';
-import { awayMembers, endingCas } from './alerts.ts';
+import { endingCas, memberAlerts } from './alerts.ts';
 import { watchDuty } from './singleton.ts';
 
 /** A node whose core answers so. */
@@ -150,7 +150,7 @@ test('while there is nothing to do nobody asks who does it', async () => {
   assert.is(asked, 0);
 });
 
-test('a member is away after five minutes, however long this node runs', async () => {
+test('a member is down since its last exchange, or else since this node started', async () => {
   const member = (
     node: string,
     reachable: boolean | null,
@@ -166,12 +166,13 @@ test('a member is away after five minutes, however long this node runs', async (
     member('unseen', null, null),
   ] as unknown as Json;
   const node = nodeOf(() => ({ members }));
-  const ids = async (upMs: number): Promise<readonly string[]> => {
-    return (await awayMembers(node, upMs)).found.map(({ id }) => id);
-  };
-  assert.equal(await ids(0), ['member/gone']);
-  assert.equal(await ids(400_000), ['member/gone', 'member/unseen']);
-  assert.equal((await awayMembers(node, 0)).fine, ['member/there']);
+  const alerts = await memberAlerts(node, 7000);
+  assert.equal(
+    alerts.map(({ id, reading }) => [id, reading]),
+    Object.entries({ there: null, restarting: 60_000, gone: 400_000, unseen: 7000 }).map(
+      ([id, downMs]) => [`member/${id}`, { kind: 'outage', downMs }],
+    ),
+  );
 });
 
 test('the end of a CA is told of at some moments, by another id each time', () => {
@@ -179,7 +180,7 @@ test('the end of a CA is told of at some moments, by another id each time', () =
   const ca = { id: 'a', heirs: [], startsMs: 0, expiresMs: endMs, rootExpiresMs: 2 * endMs };
   const idsAt = (days: number): readonly string[] => {
     const authorities = new Map([['a', ca as unknown as OpenedCa]]);
-    return endingCas(authorities, endMs - days * DAY_MS).found.map(({ id }) => id);
+    return endingCas(authorities, endMs - days * DAY_MS).map(({ id }) => id);
   };
   assert.equal(idsAt(91), []);
   const told = [89, 31, 29, 8, 6, 0.5, -1].map((days) => idsAt(days)[0]!.split('/').at(-1));

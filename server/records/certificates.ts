@@ -4,9 +4,8 @@
 
 import { revocationReason } from '../../core/acme/compromise.ts';
 import { isWithin } from '../../core/contract/role.ts';
-import { isTimestamp, timestampMs } from '../../core/crdt/hlc.ts';
 import type { Record } from '../../core/crdt/record.ts';
-import { certificateSpec, registerMember, SERVER } from '../../core/object/records.ts';
+import { certificateSpec, issuedMsOf, registerMember, SERVER } from '../../core/object/records.ts';
 import { REVOCATION_REASONS, reasonName } from '../../core/object/revocation-reason.ts';
 import { MAX_VALUES, TERMS, termOf } from '../../core/object/search-terms.ts';
 import { toPem } from '../../io/files/pem.ts';
@@ -167,12 +166,6 @@ export function isMeant(
   // One of the keys of a CA can be meant, too.
   if (ca !== undefined && own !== ca && !isWithin([ca], own)) return false;
   return issuedMs >= (issuedAfterMs ?? 0) && issuedMs < (issuedBeforeMs ?? Infinity);
-}
-
-/** When a certificate was written down; its validity begins earlier. */
-export function issuedMsOf(record: Record): number {
-  const at = (record.fields['made'] as { readonly at?: unknown } | undefined)?.at;
-  return isTimestamp(at) ? timestampMs(at) : certificateSpec(record).notBeforeMs;
 }
 
 /**

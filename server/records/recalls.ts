@@ -1,16 +1,20 @@
-// Recalls as operators see them: how many of their certificates were replaced and revoked; and what of
-// them is to be revoked now.
-// Invariant: a certificate counts as replaced only if as many new ones of the same account have exactly
-// its names as there were old ones: several hosts may share names and account.
-// Never here: changing anything.
+// Queries for recalls: their progress, their certificates, and the candidates for replacing those.
+// It only reads; core/revocation/ decides what is replaced and what is revoked.
 
 import { valueOf } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { endKey, isEnded, type Recall, recallOf, replacedMsOf } from '../../core/object/recall.ts';
 import { certificateSpec, storedStatus } from '../../core/object/records.ts';
 import { TERMS, termOf } from '../../core/object/search-terms.ts';
+import {
+  type Candidate,
+  candidateOf,
+  firstRecallMs,
+  hasNamedSuccessor,
+  isValid,
+  replacedIn,
+} from '../../core/revocation/replacement.ts';
 import type { Reader } from '../../io/store/reader.ts';
-import { issuedMsOf } from './certificates.ts';
 import { groupBy, recordsOf } from './find.ts';
 import { hitsOf } from './renewals.ts';
 
@@ -38,8 +42,6 @@ export interface Cursor {
   readonly id: string;
 }
 
-/** Servers need a while until they use the new certificate. */
-const REPLACED_GRACE_MS = 3_600_000;
 const PAGE = 200;
 /** One certificate describes its recall; the others are spares for rows that were lost or just changed. */
 const SAMPLES = 10;
@@ -71,7 +73,9 @@ export async function findRecalls(
     });
     const recall = await recallNamed(reader, String(term), new Set(moved.map(({ id }) => id)));
     if (recall === undefined) continue;
-    const isEnding = recall.isOver !== true && (await endedAmong(reader, [recall])).has(recall);
+    const { kind, id } = endKey(recall.id);
+    const end = (await recordsOf(reader, kind, [id])).get(id);
+    const isEnding = recall.isOver !== true && isEnded(recall, end);
     const state = isEnding && ({ isOver: true, isEnding } as const);
     items.push({ ...recall, ...state, total, replaced, revoked, waiting });
   }
@@ -107,16 +111,6 @@ async function staleRecallTerms(reader: Reader, nowMs: number): Promise<Map<stri
     }
   }
   return groupBy(stale, ({ term }) => term);
-}
-
-/** Those that were ended, whatever their certificates say yet. */
-export async function endedAmong(
-  reader: Reader,
-  recalls: readonly Recall[],
-): Promise<ReadonlySet<Recall>> {
-  const ids = recalls.map(({ id }) => endKey(id).id);
-  const ends = await recordsOf(reader, 'notice', ids);
-  return new Set(recalls.filter((recall) => isEnded(recall, ends.get(endKey(recall.id).id))));
 }
 
 /** Whether any certificate is part of a recall of this name, running or ended. */
@@ -178,14 +172,6 @@ export async function recalledAfter(
   };
 }
 
-/** Whether a certificate under recall is to be revoked now. */
-export function isDue(record: Record, nowMs: number): boolean {
-  const { revokeMs, revokesReplaced } = recallOf(record)!;
-  const replacedMs = replacedMsOf(record);
-  const isReplaced = replacedMs !== undefined && nowMs >= replacedMs + REPLACED_GRACE_MS;
-  return (revokeMs !== undefined && nowMs >= revokeMs) || (revokesReplaced === true && isReplaced);
-}
-
 /** By name, the serial numbers of its recalled certificates that have been replaced. */
 export type ReplacedByName = Map<string, ReadonlySet<string>>;
 
@@ -206,8 +192,7 @@ export async function replacedAmong(
     // Many clients do not say which certificate a new one replaces (RFC 9773 §5).
     if (serials === undefined && !group.every(hasNamedSuccessor)) {
       const history = await historyOf(reader, name, recallOf(group[0]!)!.atMs, nowMs);
-      const fleets = [...groupBy(history, ({ key }) => key).values()];
-      serials = new Set(fleets.flatMap(replacedIn));
+      serials = new Set(replacedIn(history));
       if (history.length > CACHED_FROM) cache.set(name, serials);
     }
     for (const record of group) {
@@ -215,17 +200,6 @@ export async function replacedAmong(
     }
   }
   return replaced;
-}
-
-/** A certificate, reduced to what decides about replacement. */
-interface Entry {
-  readonly id: string;
-  readonly key: string;
-  readonly issuedMs: number;
-  readonly notAfterMs: number;
-  readonly recalledMs: number | undefined;
-  readonly isValid: boolean;
-  readonly hasNamedSuccessor: boolean;
 }
 
 /**
@@ -237,15 +211,15 @@ async function historyOf(
   name: string,
   sinceMs: number,
   nowMs: number,
-): Promise<readonly Entry[]> {
+): Promise<readonly Candidate[]> {
   const sql = 'SELECT id FROM search_terms WHERE term = ? AND at_ms > ? AND at_ms <= ?';
-  const entries: Entry[] = [];
+  const entries: Candidate[] = [];
   const read = async (afterMs: number, untilMs: number): Promise<void> => {
     const rows = await reader.rows(sql, [termOf(TERMS.name, name), afterMs, untilMs]);
     for (let at = 0; at < rows.length; at += PAGE) {
       const ids = rows.slice(at, at + PAGE).map(([id]) => String(id));
       const records = await recordsOf(reader, 'certificate', ids);
-      for (const record of records.values()) entries.push(entryOf(record, nowMs));
+      for (const record of records.values()) entries.push(candidateOf(record, nowMs));
     }
   };
   const fromMs = Math.min(sinceMs, nowMs);
@@ -255,60 +229,8 @@ async function historyOf(
   return entries;
 }
 
-/**
- * Of certificates with the same account and names, the recalled ones if each has a successor of its own
- * that was issued after its recall; otherwise none.
- */
-function replacedIn(fleet: readonly Entry[]): readonly string[] {
-  const firstMs = firstRecallMs(fleet);
-  // Old ones count even if they have been revoked or have expired since: they used up a successor.
-  const old = fleet.filter((one) => {
-    return one.recalledMs !== undefined && (one.isValid || one.notAfterMs > firstMs);
-  });
-  // A host may have renewed twice; only its last certificate counts.
-  const fresh = fleet.filter((one) => {
-    return one.recalledMs === undefined && one.isValid && !one.hasNamedSuccessor;
-  });
-  // A large recall is written in batches, each with its own time, and hosts renew meanwhile.
-  const recalled = old.map(({ recalledMs }) => recalledMs!).sort((a, b) => b - a);
-  const issued = fresh.map(({ issuedMs }) => issuedMs).sort((a, b) => b - a);
-  const isMatched = recalled.every((atMs, at) => at < issued.length && issued[at]! >= atMs);
-  return isMatched ? old.map(({ id }) => id) : [];
-}
-
-/** When the first of the valid certificates was recalled; infinity if none was. */
-function firstRecallMs(entries: readonly Entry[]): number {
-  const valid = entries.filter((entry) => entry.isValid);
-  return valid.reduce((min, { recalledMs }) => Math.min(min, recalledMs ?? min), Infinity);
-}
-
-function entryOf(record: Record, nowMs: number): Entry {
-  return {
-    id: record.id,
-    key: keyOf(record),
-    issuedMs: issuedMsOf(record),
-    notAfterMs: certificateSpec(record).notAfterMs,
-    recalledMs: recallOf(record)?.atMs,
-    isValid: isValid(record, nowMs),
-    hasNamedSuccessor: hasNamedSuccessor(record),
-  };
-}
-
-function hasNamedSuccessor({ fields }: Record): boolean {
-  return fields['replaced'] !== undefined;
-}
-
 function isRevoked(record: Record): boolean {
   return storedStatus(record, 'status') === 'revoked';
-}
-
-function isValid(record: Record, nowMs: number): boolean {
-  return !isRevoked(record) && certificateSpec(record).notAfterMs > nowMs;
-}
-
-/** Account and names. */
-function keyOf(record: Record): string {
-  return [certificateSpec(record).account, ...[...namesOf(record)].sort()].join(' ');
 }
 
 function namesOf(record: Record): readonly string[] {

@@ -18,6 +18,7 @@ import type { Reply } from '../world/observation.ts';
 import type { Actor, ActorFactory, OpenRequest, World } from '../world/world.ts';
 import { plainRequest } from './client-request.ts';
 import { talk } from './command.ts';
+import { isJob, runJob } from './jobs.ts';
 import { isStaffMatter, loginOf, type StaffCommand, staffCommandOf } from './operator-accounts.ts';
 import type { CaCommand } from './operator-acts.ts';
 import { commandOf, drawAct, idOf, isAct, isPossible } from './operator-acts.ts';
@@ -96,6 +97,12 @@ class Operators implements Actor {
         const status = reply?.kind === 'response' ? reply.response.status : 0;
         if (status === 200) this.#world.mark(`a server was answered: ${operation}`, index);
       });
+      return;
+    }
+    if (isJob(operation)) {
+      const { index } = this.#world.cluster[node % this.#world.cluster.length]!;
+      const pick = Number(what['pick'] ?? 0);
+      runJob(this.#world, index, operation, pick, this.#command.bind(this, index));
       return;
     }
     if (isRecallMatter(operation)) {

@@ -26,9 +26,11 @@ import { members } from './members.ts';
 import { monotonicitySeen } from './monotonicity-seen.ts';
 import { monotonicityStored } from './monotonicity-stored.ts';
 import { nonceSingleUse } from './nonce-single-use.ts';
+import { notifications } from './notifications.ts';
 import { oldStates } from './old-states.ts';
 import { oneCertificate } from './one-certificate.ts';
 import { readYourWrites } from './read-your-writes.ts';
+import { recalls } from './recalls.ts';
 import { refusals } from './refusals.ts';
 import { reportedKeys } from './reported-keys.ts';
 import { resurrection } from './resurrection.ts';
@@ -70,4 +72,6 @@ export const CHECKERS: readonly CheckerFactory[] = [
   reportedKeys,
   auditedActions,
   deletions,
+  recalls,
+  notifications,
 ];

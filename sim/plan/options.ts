@@ -61,6 +61,12 @@ export const OPTIONS = {
     swarm: [0, 12, 60],
     about: 'Rate of operator actions, such as searches and revocations.',
   },
+  jobsPerHour: {
+    default: 0,
+    min: 0,
+    max: 36_000,
+    about: 'Runs of the recall and notification jobs, per cluster.',
+  },
   bindings: {
     min: 0,
     max: 1,

@@ -126,6 +126,9 @@ export const OPERATIONS: {
     'log-status': { pick: PICK },
     operators: { pick: PICK },
     leave: {},
+    'schedule-recall': { pick: PICK },
+    'advance-recalls': { pick: PICK },
+    'due-notices': { pick: PICK },
   },
 };
 
