@@ -1,21 +1,21 @@
-// Canonical JSON: one text for one value. Members are sorted by code unit, numbers are written as
-// ECMAScript writes them (RFC 8785 §3.2), there is no white space.
-// Invariant: two values have the same text exactly when they hold the same content; minus zero is
-// zero. Never here: parsing, or anything that knows what the content means.
+// Canonical JSON. Members are sorted by code unit, numbers use the ECMAScript format (RFC 8785
+// §3.2), and there is no white space.
+// Invariant: two values have the same text exactly when they have the same content; -0 equals 0.
+// Never here: parsing, or the meaning of the content.
 
 import type { Json } from '../lib/json.ts';
 
-/** Bounds on content that a peer may send. */
+/** Size limits for JSON from a peer. */
 export interface JsonBounds {
-  /** UTF-16 code units of all strings and member names, and one for each other value. */
+  /** UTF-16 code units of all strings and member names, plus one for each other value. */
   readonly size: number;
   readonly depth: number;
 }
 
-/** Texts of fields that were made for the digest, until they are stored. */
+/** Canonical texts that were computed for the digest, cached until the fields are stored. */
 const TEXTS = new WeakMap<object, string>();
 
-/** The canonical text. Two values are the same content when their texts are equal. */
+/** The canonical text of a value. */
 export function canonical(json: Json): string {
   if (isOrdered(json)) return JSON.stringify(json);
   if (Array.isArray(json)) return `[${json.map(canonical).join(',')}]`;
@@ -24,7 +24,7 @@ export function canonical(json: Json): string {
   return `{${names.map((name) => `${JSON.stringify(name)}:${canonical(object[name]!)}`).join(',')}}`;
 }
 
-/** The canonical text of a record's fields, kept for who stores them. */
+/** The canonical text of a record's fields, cached for `takeFieldsText`. */
 export function fieldsText(fields: { readonly [field: string]: Json }): string {
   let text = TEXTS.get(fields);
   if (text === undefined) {
@@ -34,7 +34,7 @@ export function fieldsText(fields: { readonly [field: string]: Json }): string {
   return text;
 }
 
-/** A text of a record's fields: the canonical one when it was made before; it is not kept. */
+/** The fields as JSON for storage. Uses and evicts the cached canonical text, if any. */
 export function takeFieldsText(fields: { readonly [field: string]: Json }): string {
   const text = TEXTS.get(fields);
   if (text === undefined) return JSON.stringify(fields);
@@ -42,7 +42,7 @@ export function takeFieldsText(fields: { readonly [field: string]: Json }): stri
   return text;
 }
 
-/** The same content with all members in order; the very same value when they are already. */
+/** The same content with sorted members. Returns `json` itself if it is already sorted. */
 export function inOrder<T extends Json>(json: T): T {
   return isOrdered(json) ? json : (ordered(json) as T);
 }
@@ -55,7 +55,7 @@ function ordered(json: Json): Json {
   return Object.fromEntries(names.map((name) => [name, inOrder(object[name]!)]));
 }
 
-/** True when the members of all objects are enumerated in order: then the engine writes the text. */
+/** True if every object has its members in order, so that `JSON.stringify` is canonical. */
 function isOrdered(json: Json): boolean {
   if (typeof json !== 'object' || json === null) return true;
   if (Array.isArray(json)) {
@@ -72,12 +72,12 @@ function isOrdered(json: Json): boolean {
   return true;
 }
 
-/** A total order of content: by the code units of the canonical texts. 0 for the same content. */
+/** A total order on values, by the code units of their canonical texts. */
 export function compareJson(a: Json, b: Json): number {
   return sameJson(a, b) ? 0 : compareText(canonical(a), canonical(b));
 }
 
-/** True when both hold the same content. */
+/** Deep equality. */
 export function sameJson(a: Json, b: Json): boolean {
   if (a === b) return true;
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
@@ -96,20 +96,20 @@ export function sameJson(a: Json, b: Json): boolean {
   return true;
 }
 
-/** Order by code unit: -1, 0 or 1. */
+/** Compares by code unit: -1, 0 or 1. */
 export function compareText(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
 /**
- * True when an unknown value is JSON within the bounds: finite numbers, well-formed strings, plain
- * arrays and objects, no member named `__proto__`.
+ * Whether a value is JSON within the bounds: finite numbers, well-formed strings, plain arrays and
+ * objects, and no member named `__proto__`.
  */
 export function isJson(value: unknown, bounds: JsonBounds): value is Json {
   return measure(value, bounds.size, bounds.depth) >= 0;
 }
 
-/** About how many bytes a value takes on the wire; cheap, and never zero. */
+/** A cheap estimate of a value's size on the wire, in bytes. Never zero. */
 export function sizeOf(json: Json): number {
   if (typeof json === 'string') return json.length + 3;
   if (typeof json !== 'object' || json === null) return 9;
@@ -123,7 +123,7 @@ export function sizeOf(json: Json): number {
   return size;
 }
 
-/** What is left of `room` after the value; negative when it is not JSON or does not fit. */
+/** `room` minus the size of the value; negative if it is not JSON or does not fit. */
 function measure(value: unknown, room: number, depth: number): number {
   if (value === null || typeof value === 'boolean') return room - 1;
   if (typeof value === 'number') return Number.isFinite(value) ? room - 1 : -1;
@@ -136,7 +136,7 @@ function measure(value: unknown, room: number, depth: number): number {
   }
   const prototype = Object.getPrototypeOf(value);
   if (prototype !== Object.prototype && prototype !== null) return -1;
-  // Nothing plain inherits members that are enumerated.
+  // A plain object inherits no enumerable members.
   for (const name in value) {
     if (left < 0 || name === '__proto__' || !isWellFormed(name)) return -1;
     left = measure((value as { [member: string]: unknown })[name], left - name.length, depth - 1);
@@ -144,7 +144,7 @@ function measure(value: unknown, room: number, depth: number): number {
   return left;
 }
 
-/** True when the string is a sequence of Unicode scalar values, which UTF-8 can carry. */
+/** True if the string has no lone surrogates, which UTF-8 cannot encode. */
 export function isWellFormed(text: string): boolean {
   return !/\p{Surrogate}/u.test(text);
 }

@@ -1,10 +1,9 @@
-// One page's worth of merging: takes a peer's records one by one and gathers what has to be stored;
-// and what a listing shows to be deleted.
-// A missing record counts as deleted only if its tombstone can have been purged unseen: the vector
-// of the node that holds the record does not cover the floor of the node that lacks it. Otherwise
-// a database has lost it, and it is copied back.
-// Invariant: nothing of the replica changes until `outcome` is asked for.
-// Never here: which pages count as seen (receive.ts).
+// Merges the records of one delta, and finds the deletions that a key scan reveals.
+// A missing record counts as deleted only if its holder can have missed the tombstone, that is, if
+// the holder's vector is behind the GC watermark of the node that lacks the record. Otherwise a
+// database has lost the record, and it is copied back.
+// Invariant: the replica is never mutated; `outcome` returns the new state.
+// Never here: when the version vector advances (receive.ts).
 
 import type { KeyScan } from './delta.ts';
 import { isPastHorizon, type KeyedHash, type Step } from './digest.ts';
@@ -32,7 +31,7 @@ export class DeltaMerge {
   #seq: number;
   #isLate = false;
 
-  /** Loads our versions of all these records, before anything is decided. */
+  /** Loads our versions of all the records first, so that no cache miss interrupts the merge. */
   constructor(state: ReplicaState, view: View, records: readonly Record[], expiredMs: number) {
     this.#state = state;
     this.#expiredMs = expiredMs;
@@ -46,7 +45,7 @@ export class DeltaMerge {
     });
   }
 
-  /** Merges one version from a peer. `heldAt` is the peer's vector, if a listing supplies it. */
+  /** Merges one record from a peer. `heldAt` is the peer's vector, if it came in a key scan. */
   take(theirs: Record, heldAt?: VersionVector): void {
     if (this.#hasExpired(theirs)) return;
     const key = keyText(theirs);
@@ -56,7 +55,7 @@ export class DeltaMerge {
     const next = { origin, seq: this.#seq + 1 };
     const { outcome, record } = mergeRecord(this.#state.schema, ours, theirs, next);
     if (outcome === 'keep') return;
-    // Under a number that cannot be, it would use up those of its origin.
+    // An implausible sequence number would use up those of its origin, so it gets a local dot.
     const isOwn =
       outcome === 'join' || record.dot.seq > this.#lastOf(record.dot.origin) + MAX_SEQ_JUMP;
     if (isOwn) this.#seq += 1;
@@ -65,8 +64,8 @@ export class DeltaMerge {
   }
 
   /**
-   * Those of our deletable records that a peer's listing of their range shows to be deleted: the peer
-   * has seen them and lacks them. A record is seen if its birth is, whoever has changed it since.
+   * Our records in the range of a key scan that the peer has deleted: it has seen them, but lacks
+   * them. Seeing the creation dot is enough, even if the record was edited since.
    */
   deletedFrom(listing: KeyScan, ours: readonly Record[]): readonly RecordKey[] {
     const theirs = new Set(listing.records.map(keyText));
@@ -78,17 +77,17 @@ export class DeltaMerge {
       .map(({ kind, id }) => ({ kind, id }));
   }
 
-  /** Whether a peer with this floor can have purged a tombstone that this node has not seen. */
+  /** Whether a peer with this GC watermark may have purged a tombstone that we never saw. */
   isBehind(floor: VersionVector): boolean {
     return !coversAll(this.#vector, floor);
   }
 
-  /** Whether another version of a record is going to be stored. */
+  /** Whether the merge stores a new version of this record. */
   changes(key: RecordKey): boolean {
     return this.#after.has(keyText(key));
   }
 
-  /** The state with the records merged; its vector is as it was. */
+  /** The state after the merge. Only local joins advance its version vector. */
   outcome(hash: KeyedHash): ReplicaUpdate {
     if (this.#after.size === 0) return { state: this.#state, put: [], remove: [] };
     const steps: Step[] = [...this.#after].map(([text, after]) => {
@@ -115,37 +114,35 @@ export class DeltaMerge {
   #wasDeleted(theirs: Record, heldAt: VersionVector | undefined): boolean {
     const { manifest, gcWatermark } = this.#state;
     if (manifest.has(keyText(theirs)) || !wasSeen(this.#vector, theirs)) return false;
-    // We may have taken our vector from a damaged peer, and never have had the record.
+    // We may have taken our vector from a damaged peer, without ever having the record.
     if (this.#state.schema.isTombstone(theirs)) return covers(gcWatermark, theirs.dot);
     return heldAt === undefined || !coversAll(heldAt, gcWatermark);
   }
 
   /**
-   * Whether a record was let go here. A horizon that wrong clocks have set must not keep out what is
-   * new and alive by the right ones.
+   * Whether a record has already expired here. An expiry watermark set by wrong clocks must not
+   * keep out a record that is new and, by the correct time, still live.
    */
   #hasExpired(theirs: Record): boolean {
     if (!isPastHorizon(this.#state.schema, this.#state.digest, theirs)) return false;
     if (covers(this.#vector, theirs.dot)) return true;
-    // What never expires is past no horizon.
+    // A record past the watermark always has an expiry time.
     return this.#state.schema.expiresMsOf(theirs)! < this.#expiredMs;
   }
 
-  /**
-   * A record came in under a foreign dot: either at the end of what is held of its origin, or late.
-   */
+  /** Notes a dot of another origin: it is either the highest that we hold, or arrived late. */
   #note({ dot: { origin, seq } }: Record): void {
     if (seq <= this.#lastOf(origin)) this.#isLate = true;
     else this.#ahead = new Map(this.#ahead).set(origin, seq);
   }
 
-  /** The greatest number that is held of an origin. */
+  /** The highest sequence number that we hold of an origin. */
   #lastOf(origin: Origin): number {
     return Math.max(this.#vector.get(origin) ?? 0, this.#ahead.get(origin) ?? 0);
   }
 }
 
-/** Removes live records that a listing showed to be deleted. `rows` are their rows, unless lost. */
+/** Removes live records that a key scan showed as deleted. `rows` are their rows, unless lost. */
 export function removal(
   state: ReplicaState,
   hash: KeyedHash,
@@ -163,7 +160,7 @@ export function removal(
   return { state: { ...state, manifest, ...digestAfter(state, hash, steps) }, put: [], remove };
 }
 
-/** True when the vector has seen the record in some version. */
+/** True if the vector covers this version of the record, or its creation. */
 function wasSeen(vector: VersionVector, record: Record): boolean {
   const born = dotFromText(record.fields['born']);
   return covers(vector, record.dot) || (born !== undefined && covers(vector, born));

@@ -1,7 +1,7 @@
-// What two replicas say to each other: an ask (what the asker has seen, and where the last page
-// ended) and a page of records. Plain data; the forms for the wire are at the end of the file.
-// Invariant: what `readAsk` and `readPage` let through is valid down to the last field, so nothing
-// behind them meets a malformed value.
+// The two messages of anti-entropy, with their wire encodings: a sync request (the requester's
+// version vector and cursor) and a delta (a batch of records).
+// Invariant: `decodeRequest` and `decodeDelta` validate the form of every field, so later code
+// never sees a malformed value.
 
 import type { Json } from '../lib/json.ts';
 import { isWellFormed } from './canonical.ts';
@@ -18,88 +18,88 @@ import {
   vectorToJson,
 } from './version-vector.ts';
 
-/** Where a page ended. Only the sender reads it; the receiver brings it back as it is. */
+/** Where a delta ended. Only the sender interprets it; the receiver sends it back unchanged. */
 export interface Cursor {
-  /** The sender's process; its cursors end with it. */
+  /** The sender's process. A restart invalidates its cursors. */
   readonly boot: string;
   /** The sender's generation: see ReplicaState. */
   readonly generation: number;
-  /** Per origin, up to which events everything was sent. */
+  /** For each origin, the sequence number up to which all records were sent. */
   readonly bulk: VersionVector;
-  /** Per origin, up to which events everything urgent was sent. */
+  /** For each origin, the sequence number up to which all urgent records were sent. */
   readonly urgent: VersionVector;
 }
 
-/** A range of keys in listing order: beyond `after`, null for the beginning. */
+/** A position in key scan order. Null is the start, or the end if used as an upper bound. */
 export type Position = RecordKey | null;
 
 export interface SyncRequest {
-  /** The asker's own origin; null in an ask that stands for a push. */
+  /** The requester's origin; null in the synthetic request from which a push is built. */
   readonly origin: Origin | null;
   readonly vector: VersionVector;
   readonly cursor: Cursor | null;
-  /** Names the chain of pages that the cursor belongs to; empty without a cursor. */
+  /** Identifies the chain of deltas that the cursor belongs to; empty before the first. */
   readonly chain: string;
-  /** Asks for a page of the listing of deletable records as well. */
+  /** Also requests the next range of a key scan. */
   readonly scan: { readonly after: Position } | null;
-  /** The asker's own: see ReplicaState. */
+  /** The requester's expiry clock: see ReplicaState. */
   readonly clockMs: number;
 }
 
-/** Everything deletable that the sender holds between two positions, at one instant. */
+/** All deletable records that the sender holds between two positions, at one instant. */
 export interface KeyScan {
   readonly after: Position;
-  /** The last key that the listing speaks for; null: there is nothing beyond. */
+  /** The last key of the range; null if the range extends to the end. */
   readonly through: Position;
   readonly vector: VersionVector;
   readonly records: readonly Record[];
 }
 
 export interface Delta {
-  /** The vector of the asker that the page is relative to. */
+  /** The requester's vector, which this delta is relative to. */
   readonly base: VersionVector;
-  /** The asker's name for the chain of pages, as it was in the ask. */
+  /** The chain ID from the request. */
   readonly chain: string;
-  /** Where the page begins: the cursor of the page before, null for the first. */
+  /** The cursor at which this delta starts; null for the first of a chain. */
   readonly since: Cursor | null;
-  /** The last event of the asker's origin that the sender has seen, so that it learns of a loss. */
+  /** The requester's last write that the sender has seen. It reveals lost writes. */
   readonly known: Dot | null;
   readonly records: readonly Record[];
-  /** Up to where the sender has purged tombstones. */
+  /** The dots up to which the sender has purged tombstones. */
   readonly gcWatermark: VersionVector;
-  /** Where the page ends: when more is to come, or the receiver must reconcile deletions first. */
+  /** Where this delta ends. Set if more follows, or if the receiver needs a key scan first. */
   readonly next: Cursor | null;
-  /** On the page after which, at one instant, nothing was left: all that the sender has seen. */
+  /** Set on the last delta: nothing was left to send at the instant of this vector. */
   readonly complete: {
     readonly vector: VersionVector;
     /**
-     * Over what does not expire before `day`, from which on nothing that the vector covers was let
-     * go. The sum is null while the sender holds more than it has seen.
+     * Covers the records that expire on `day` or later, none of which the sender has dropped. The
+     * sum is null if the sender has no digest, or holds records beyond its vector.
      */
     readonly digest: { readonly day: number; readonly sum: string | null };
   } | null;
   readonly scan: KeyScan | null;
-  /** The sender's own: see ReplicaState. */
+  /** The sender's expiry clock: see ReplicaState. */
   readonly clockMs: number;
   readonly isEstablished: boolean;
 }
 
-/** How one node says vectors to another: in full, unless they know more of each other. */
+/** Encodes version vectors for one peer, in full or as diffs against a shared base. */
 export interface VectorEncoder {
   readonly say: (vector: VersionVector) => Json;
-  /** Names of vectors that an answer may build upon. */
+  /** Hashes of the cached vectors that a response may use as bases. */
   readonly knows: readonly string[];
 }
 
-/** How what another node said is understood. */
+/** Decodes the version vectors of one peer. */
 export interface VectorDecoder {
-  /** Undefined when it is not understood. */
+  /** Undefined if the vector is malformed or its base is unknown. */
   readonly hear: (json: unknown) => VersionVector | undefined;
-  /** The other one knows the vectors of these names. */
+  /** Notes that the peer has cached the vectors with these hashes. */
   readonly mention: (names: readonly string[]) => void;
 }
 
-/** To whom nothing is known of. */
+/** The default codec, which always sends whole vectors. */
 const IN_FULL: VectorEncoder & VectorDecoder = {
   say: vectorToJson,
   knows: [],
@@ -107,10 +107,10 @@ const IN_FULL: VectorEncoder & VectorDecoder = {
   mention: () => {},
 };
 
-/** Names in one ask, at most. */
+/** The most vector hashes in one request. */
 const MAX_NAMES = 32;
 
-/** A page holds at most this many records, whatever its sender's limits are. */
+/** The most records in a delta, whatever the sender's own limits are. */
 export const MAX_DELTA_RECORDS = 10_000;
 
 export function encodeRequest(ask: SyncRequest, { say, knows }: VectorEncoder = IN_FULL): Json {
@@ -150,7 +150,7 @@ export function encodeDelta(page: Delta, { say }: Pick<VectorEncoder, 'say'> = I
   };
 }
 
-/** The ask that a peer sent, or undefined when it is not one. */
+/** Decodes a peer's sync request; undefined if it is malformed. */
 export function decodeRequest(
   json: unknown,
   hearing: VectorDecoder = IN_FULL,
@@ -186,7 +186,7 @@ const DELTA_MEMBERS = [
   'since',
 ];
 
-/** The page that a peer sent, or undefined when anything in it is wrong. */
+/** Decodes a peer's delta; undefined if any part of it is malformed. */
 export function decodeDelta(schema: Schema, json: unknown, hearing: VectorDecoder = IN_FULL): Delta | undefined {
   return attempt(() => {
     const page = membersOf(json, DELTA_MEMBERS);
@@ -211,7 +211,7 @@ export function recordToJson(record: Record): Json {
   return [record.kind, record.id, record.dot.origin, record.dot.seq, record.fields];
 }
 
-/** Thrown by a reader through the others, never out of this file. */
+/** Aborts decoding. It never leaves this file. */
 class Malformed extends Error {}
 
 function attempt<T>(read: () => T): T | undefined {
@@ -232,7 +232,7 @@ function nullOr<T>(json: unknown, read: (json: unknown) => T): T | null {
   return json === null ? null : read(json);
 }
 
-/** The members of an object that has exactly these names, in any order. */
+/** The members of an object that must have exactly these names, in any order. */
 function membersOf(json: unknown, names: readonly string[]): { readonly [name: string]: unknown } {
   if (typeof json !== 'object' || json === null) throw new Malformed();
   if (Object.keys(json).length !== names.length) throw new Malformed();
@@ -334,7 +334,6 @@ function readListing(schema: Schema, json: unknown, { hear }: VectorDecoder): Ke
   };
 }
 
-/** True when both mean the same place. */
 export function sameCursor(a: Cursor, b: Cursor): boolean {
   const isOfOne = a.boot === b.boot && a.generation === b.generation;
   return isOfOne && sameVector(a.bulk, b.bulk) && sameVector(a.urgent, b.urgent);

@@ -1,30 +1,28 @@
-// The digest after changes, and beside it that of a walk over all records (count.ts), which finds out
-// what the database really holds.
-// Invariant: a record counts once in the walk. What lies before it is skipped here, and what changes
-// make lies behind it or beyond where it ends.
+// Applies record changes to the digest, and to the partial digest of a running scrub (scrub.ts).
+// Invariant: a scrub counts each record once. Versions that it has yet to reach are skipped here,
+// and a new version has a dot that it has passed or that is beyond its end.
 
 import { advance, type Digest, type KeyedHash, type Step } from './digest.ts';
 import type { Dot, Record } from './record.ts';
 import type { Schema } from './schema.ts';
 import { covers, type VersionVector } from './version-vector.ts';
 
-/** The walk: events beyond `from` and up to `to` are not in `sums` yet. */
+/** A scrub in progress. Dots after `from` and up to `to` are not in `sums` yet. */
 export interface Scrub {
   readonly from: VersionVector;
   readonly to: VersionVector;
   readonly sums: Digest['sums'];
 }
 
-/** What a replica knows of its contents as a whole. */
 export interface DigestState {
   readonly digest: Digest;
-  /** The digest speaks for all records; false after a life alone, which keeps none. */
+  /** The digest covers all records. False after single-node mode, which keeps no digest. */
   readonly hasDigest: boolean;
-  /** All records are being counted anew; not persisted. */
+  /** The scrub in progress, if any. Not persisted. */
   readonly scrub: Scrub | null;
 }
 
-/** The digests after some changes. */
+/** The digest and the scrub after these changes. */
 export function digestAfter(
   { schema, digest, hasDigest: isCounted, scrub: recount }: DigestState & { readonly schema: Schema },
   hash: KeyedHash,

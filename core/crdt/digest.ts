@@ -1,10 +1,10 @@
-// State digest: an incremental hash over live content, independent of order and of dots. It is a
-// sum of 128-bit record hashes (two times modulo 2^64), so a write touches only its record.
-// Expiring records are summed per day of expiry and compared from a common day on; tombstones count
-// nothing. So the digest does not tell who pruned or purged first.
-// The hash is SHA-256 over the key and the canonical text, cut to 128 bits: the host has it at the
-// speed of the machine, and the text is what is stored.
-// Never here: a proof against a peer that holds the key. It finds our faults, not forgeries.
+// The digest is an incremental hash of all live records, independent of their order and dots. It is
+// a sum of 128-bit record hashes (two halves, each modulo 2^64), so a write hashes only its record.
+// Expiring records are summed by day of expiry and compared from a common day on, and tombstones
+// are left out, so it does not matter which node collects garbage first.
+// The record hash is truncated SHA-256 over the digest key and the canonical text, because the host
+// has a native SHA-256 and the text is needed for storage anyway.
+// It detects faults, not forgeries by a peer that holds the key.
 
 import { DAY_MS } from '../lib/time.ts';
 import { fieldsText } from './canonical.ts';
@@ -14,21 +14,20 @@ import type { Schema } from './schema.ts';
 /** Four 32-bit words: (low, high) of two 64-bit sums. */
 export type Sum = readonly [number, number, number, number];
 
-/** Four 32-bit words, the same on all nodes of a cluster and unknown outside. */
+/** Four 32-bit words: a secret that all nodes of a cluster share. */
 export type DigestKey = readonly [number, number, number, number];
 
-/** The hash of a text under a key. */
 export type KeyedHash = (text: string) => Sum;
 
 type Sha256 = (text: string) => Uint8Array;
 
-/** Sums by day of expiry; -1 for what does not expire. Days before `horizonDay` are gone. */
+/** Sums by day of expiry, or -1 for no expiry. Days before `horizonDay` have been dropped. */
 export interface Digest {
   readonly sums: ReadonlyMap<number, Sum>;
   readonly horizonDay: number;
 }
 
-/** A change of one record: created, replaced or removed. */
+/** A change to one record: a creation, an update or a removal. */
 export interface Step {
   readonly before: Record | undefined;
   readonly after: Record | undefined;
@@ -36,12 +35,12 @@ export interface Step {
 
 export const EMPTY_DIGEST: Digest = { sums: new Map(), horizonDay: 0 };
 
-/** What records count, with whose fields they are. */
+/** Cached record hashes by fields object, with the record that each was computed for. */
 const COUNTED = new WeakMap<Record['fields'], RecordKey & { hash: KeyedHash; sum: Sum }>();
 
 const HASHES = new WeakMap<DigestKey, { readonly sha256: Sha256; readonly hash: KeyedHash }>();
 
-/** Of more changes at once, which are a fetch, the sums are not kept. */
+/** A larger batch of changes is a bulk transfer, and its hashes are not cached. */
 const MAX_KEPT = 64;
 
 const NEVER = -1;
@@ -49,7 +48,7 @@ const ZERO: Sum = [0, 0, 0, 0];
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
 const SUM = /^[0-9a-f]{32}$/;
 
-/** The hash under which all nodes of a cluster compare what they hold; one for each key. */
+/** The record hash function for a digest key. Memoized, so each key has one instance. */
 export function keyedHash(key: DigestKey, sha256: Sha256): KeyedHash {
   const made = HASHES.get(key);
   if (made?.sha256 === sha256) return made.hash;
@@ -62,7 +61,7 @@ export function keyedHash(key: DigestKey, sha256: Sha256): KeyedHash {
   return hash;
 }
 
-/** The digest after some changes. */
+/** The digest after these changes. */
 export function advance(schema: Schema, digest: Digest, hash: KeyedHash, steps: readonly Step[]): Digest {
   const sums = new Map(digest.sums);
   const isKept = steps.length <= MAX_KEPT;
@@ -76,7 +75,7 @@ export function advance(schema: Schema, digest: Digest, hash: KeyedHash, steps: 
   return { ...digest, sums };
 }
 
-/** Forgets the days before `day`. Days never come back. */
+/** Drops the sums of the days before `day`. The expiry watermark never goes back. */
 export function forgetDays(digest: Digest, day: number): Digest {
   const gone = [...digest.sums.keys()].filter((of) => of !== NEVER && of < day);
   if (gone.length === 0) return digest;
@@ -85,16 +84,16 @@ export function forgetDays(digest: Digest, day: number): Digest {
   return { sums, horizonDay: Math.max(digest.horizonDay, Math.max(...gone) + 1) };
 }
 
-/** True for a record that has expired here for good: it is not stored again. */
+/** True if a record expires before the expiry watermark. */
 export function isPastHorizon(schema: Schema, digest: Digest, record: Record): boolean {
   const day = dayOf(schema, record);
   return day !== NEVER && day < digest.horizonDay;
 }
 
-/** The last text made of some sums: in an idle cluster it is wanted again and again. */
+/** Caches the last digest text, which an idle cluster needs in every round. */
 const TEXTS = new WeakMap<Digest['sums'], { readonly day: number; readonly text: string }>();
 
-/** The digest over what does not expire before `day`; 32 hexadecimal digits. */
+/** The digest of the records that do not expire before `day`, as 32 hexadecimal digits. */
 export function digestFrom({ sums }: Digest, day: number): string {
   const made = TEXTS.get(sums);
   if (made?.day === day) return made.text;
@@ -110,7 +109,7 @@ export function sumText(sum: Sum): string {
   return hex(sum[0]) + hex(sum[1]) + hex(sum[2]) + hex(sum[3]);
 }
 
-/** The sum of a text that `sumText` made, or undefined. */
+/** The inverse of `sumText`; undefined if the text is malformed. */
 export function sumFromText(text: string): Sum | undefined {
   if (!isSumText(text)) return undefined;
   const word = (at: number): number => Number.parseInt(text.slice(at, at + 8), 16);
@@ -126,7 +125,7 @@ export function isSumText(text: string): boolean {
   return SUM.test(text);
 }
 
-/** The day on which an expiring record expires, by its own `expiresMs`. */
+/** The day on which a record expires, or `NEVER`. */
 function dayOf(schema: Schema, record: Record): number {
   const expiresMs = schema.expiresMsOf(record);
   return expiresMs === undefined ? NEVER : Math.max(0, Math.floor(expiresMs / DAY_MS));
@@ -136,7 +135,7 @@ function isCounted(schema: Schema, digest: Digest, record: Record): boolean {
   return !schema.isTombstone(record) && !isPastHorizon(schema, digest, record);
 }
 
-/** What a record counts. It is kept beside its fields: what is counted once is taken away once. */
+/** A record's hash. It is cached because the record's next change has to subtract it. */
 function contribution({ kind, id, fields }: Record, hash: KeyedHash, isKept: boolean): Sum {
   const made = COUNTED.get(fields);
   if (made?.id === id && made.kind === kind && made.hash === hash) return made.sum;

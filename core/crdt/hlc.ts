@@ -1,9 +1,8 @@
-// Hybrid logical clock (Kulkarni et al. 2014): stamps that break ties between writes which did not
-// know of each other. A stamp is a string of fixed layout, `mmmmmmmmmmmm-cccc-node`: milliseconds
-// and counter in lower-case hexadecimal, so that stamps compare by code unit as (ms, counter,
-// node).
-// Invariant: the clock of a node never runs back, and never follows a stamp beyond the tolerance.
-// Never here: clamping. A stamp is kept as it was made, or nodes would disagree about it.
+// A hybrid logical clock (Kulkarni et al. 2014), whose timestamps break ties between concurrent
+// writes. A timestamp is a string of the form `mmmmmmmmmmmm-cccc-node`. The milliseconds and the
+// counter are fixed-width lowercase hexadecimal, so strings sort by (ms, counter, node).
+// Invariant: a node's clock never goes back, and never follows a timestamp beyond the tolerance.
+// Never here: clamping. Timestamps are stored unchanged, or nodes would disagree about them.
 
 import { assert } from '../lib/assert.ts';
 import type { Json } from '../lib/json.ts';
@@ -12,16 +11,15 @@ import type { Record } from './record.ts';
 /** `mmmmmmmmmmmm-cccc-node`; sorts by code unit as (ms, counter, node). */
 export type Timestamp = string;
 
-/** The latest moment a node has issued or followed. Start with `{ ms: 0, counter: 0 }`. */
+/** The latest time that a node has issued or observed. */
 export interface HlcState {
   readonly ms: number;
   readonly counter: number;
 }
 
-/** A clock that has seen nothing. */
 export const HLC_ZERO: HlcState = { ms: 0, counter: 0 };
 
-/** The greatest moment a stamp can name: 48 bits of milliseconds, in the year 10889. */
+/** The latest time that a timestamp can hold: 48 bits of milliseconds, in the year 10889. */
 export const MAX_STAMP_MS: number = 2 ** 48 - 1;
 
 const MAX_COUNTER = 0xffff;
@@ -29,7 +27,7 @@ const MS_DIGITS = 12;
 const COUNTER_DIGITS = 4;
 const STAMP = /^[0-9a-f]{12}-[0-9a-f]{4}-[A-Za-z0-9_-]{1,64}$/;
 
-/** The next stamp of `node`, greater than every stamp it issued before, and the advanced clock. */
+/** A timestamp greater than all that this clock has issued, and the advanced clock. */
 export function nextTimestamp(
   clock: HlcState,
   wallMs: number,
@@ -42,7 +40,7 @@ export function nextTimestamp(
   return [stamp, next];
 }
 
-/** The clock after seeing a stamp; unchanged by one more than `toleranceMs` ahead of the wall. */
+/** Advances the clock to a timestamp, unless that is over `toleranceMs` ahead of `wallMs`. */
 export function observe(
   clock: HlcState,
   stamp: Timestamp,
@@ -56,7 +54,7 @@ export function observe(
   return isLater ? { ms, counter } : clock;
 }
 
-/** The clock after seeing the stamps that the registers of these records carry. */
+/** Advances the clock to the timestamps in the registers and leases of these records. */
 export function follow(
   before: HlcState,
   records: readonly Pick<Record, 'fields'>[],
@@ -68,7 +66,7 @@ export function follow(
   for (const { fields } of records) {
     for (const field in fields) {
       const stamp = stampIn(fields[field]!);
-      // Most are old: those are told by their text.
+      // Most timestamps are old, which a string comparison shows without parsing.
       if (stamp === undefined || stamp <= latest || !isTimestamp(stamp)) continue;
       clock = observe(clock, stamp, wallMs, toleranceMs);
       latest = textOf(clock);
@@ -84,17 +82,17 @@ function stampIn(value: Json): string | undefined {
   return typeof stamp === 'string' ? stamp : undefined;
 }
 
-/** The milliseconds since the epoch that a stamp names. */
+/** The time in a timestamp, Unix ms. */
 export function timestampMs(stamp: Timestamp): number {
   return Number.parseInt(stamp.slice(0, MS_DIGITS), 16);
 }
 
-/** The node that made a stamp. */
+/** The node that issued a timestamp. */
 export function timestampNode(stamp: Timestamp): string {
   return stamp.slice(MS_DIGITS + COUNTER_DIGITS + 2);
 }
 
-/** True for exactly the strings that `nextStamp` can make. */
+/** True for exactly the strings that `nextTimestamp` can return. */
 export function isTimestamp(json: unknown): json is Timestamp {
   return typeof json === 'string' && STAMP.test(json);
 }

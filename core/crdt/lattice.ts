@@ -1,9 +1,8 @@
-// The lattices a record's fields belong to. Each has a join that is commutative, associative and
-// idempotent, the order that goes with it (a is at or below b exactly when their join is b), and a
-// check of what a hostile peer sends.
-// Invariant: the joins never invent content; bounds that hold for two values hold for their join,
-// so no honest node can be brought to make a value that its peers refuse.
-// Never here: what a field means, or any clock.
+// The join-semilattices that fields can have. Each has a commutative, associative and idempotent
+// join, the matching order (a ≤ b exactly when their join is b), and a validator for peer input.
+// Invariant: a join never invents content, and stays within any bounds that both of its inputs
+// meet. So an honest node cannot be made to produce a value that its peers reject.
+// Never here: the meaning of a field, or any clock.
 
 import { assert } from '../lib/assert.ts';
 import type { Json } from '../lib/json.ts';
@@ -11,17 +10,17 @@ import { compareJson, compareText, isJson, sameJson } from './canonical.ts';
 import { isTimestamp, type Timestamp } from './hlc.ts';
 import { count as isCount } from './shape.ts';
 
-/** Join, order and check of one family of values. `join` and `leq` expect valid values. */
+/** `join` and `leq` expect values that have passed `validate`. */
 export interface Lattice {
   join(a: Json, b: Json): Json;
   leq(a: Json, b: Json): boolean;
   validate(json: unknown): json is Json;
 }
 
-/** A register for what is decided once: the earliest decision stands. */
+/** A first-writer-wins register, for values that are decided once. */
 export type First = { readonly at: Timestamp; readonly value: Json };
 
-/** A register that a write replaces: its version is one more than the version it replaces. */
+/** A last-writer-wins register. Each write has the version that it replaces, plus one. */
 export type Last = { readonly version: number; readonly at: Timestamp; readonly value: Json };
 
 /** A claim of ownership. The epoch is the fencing token. */
@@ -29,22 +28,22 @@ export type Lease = {
   readonly epoch: number;
   readonly claimedAt: Timestamp;
   readonly node: string;
-  /** Counted up by the holder, so that others see the lease change. */
+  /** Incremented by the holder, so that other nodes see the lease change. */
   readonly renewals: number;
-  /** The holder has finished; anyone may claim the next epoch at once. */
+  /** The holder has finished, so any node may claim the next epoch at once. */
   readonly released: boolean;
 };
 
-/** A value in a field holds at most this many UTF-16 code units, and nests at most this deep. */
+/** The maximum size (in UTF-16 code units) and nesting depth of a field's value. */
 export const FIELD_BOUNDS = { size: 131_072, depth: 16 } as const;
 
 /** The same for a field that this version does not know. */
 export const UNKNOWN_BOUNDS = { size: 16_384, depth: 16 } as const;
 
-/** A set keeps the least of its members beyond this number, which is still a lattice. */
+/** A larger set keeps only this many of its smallest members, which is still a lattice. */
 export const MAX_SET_MEMBERS = 256;
 
-/** The closed set of lattices. */
+/** All the lattices that exist. */
 export const LATTICES: {
   readonly status: (values: readonly string[]) => Lattice;
   readonly max: Lattice;
@@ -54,7 +53,7 @@ export const LATTICES: {
   readonly lease: Lattice;
   readonly opaque: Lattice;
 } = {
-  /** An ordered enum: the later of these values. */
+  /** An ordered enum: the value that comes later in the list wins. */
   status: (values) =>
     chain(
       (json): json is Json => typeof json === 'string' && values.includes(json),
@@ -72,14 +71,12 @@ export const LATTICES: {
     leq: (a, b) => sameJson(unite(a as readonly string[], b as readonly string[]), b),
     validate: isSet,
   },
-  /**
-   * The highest epoch; in it the earliest claim, then the smaller node; then what its holder did.
-   */
+  /** The highest epoch, then the earliest claim, the smaller node ID, release and renewals. */
   lease: chain(isLease, (a, b) => compareLease(a as Lease, b as Lease)),
   /**
-   * Fields that this version does not know. The shape tells the lattice (integer, register, set,
-   * lease), so an older node joins most fields of a newer one exactly as the newer one does; among
-   * anything else the greatest canonical text stands. Different shapes are ranked, never mixed.
+   * For fields that this version does not know. The lattice is inferred from the value's shape
+   * (integer, register, set or lease), so an older node joins most new fields as a newer one does.
+   * Otherwise the greatest canonical text wins. Different shapes are ranked, never mixed.
    */
   opaque: {
     join: (a, b) => shaped(a, b, (lattice) => lattice.join(a, b), a, b),
@@ -88,26 +85,25 @@ export const LATTICES: {
   },
 };
 
-/** A decision made now. */
 export function first(at: Timestamp, value: Json): First {
   return { at, value };
 }
 
-/** A write that replaces `previous` (any earlier content of the field, or undefined). */
+/** A write that replaces `previous`, the field's current content if it has any. */
 export function last(previous: Json | undefined, at: Timestamp, value: Json): Last {
   const replaced = previous === undefined ? 0 : (previous as Last).version;
-  // A peer that lies may have used up the versions; then the stamp alone has to decide.
+  // A Byzantine peer may have used up the versions. The timestamp alone then decides.
   return { version: Math.min(replaced + 1, Number.MAX_SAFE_INTEGER), at, value };
 }
 
-/** The value in a `first` or `last` register; undefined when there is no register. */
+/** The value in a `first` or `last` register; undefined if there is no register. */
 export function valueOf(register: Json | undefined): Json | undefined {
   if (typeof register !== 'object' || register === null || Array.isArray(register))
     return undefined;
   return (register as First).value;
 }
 
-/** A claim of the epoch after `previous`. Whether it may be made is for the caller to judge. */
+/** A claim of the epoch after `previous`. The caller decides whether it is allowed. */
 export function claim(previous: Json | undefined, claimedAt: Timestamp, node: string): Lease {
   const epoch = previous === undefined ? 1 : (previous as Lease).epoch + 1;
   return {
@@ -119,18 +115,17 @@ export function claim(previous: Json | undefined, claimedAt: Timestamp, node: st
   };
 }
 
-/** The holder is still at work. */
 export function renewed(lease: Lease): Lease {
   assert(!lease.released, 'a released lease is claimed anew, not renewed');
   return { ...lease, renewals: Math.min(lease.renewals + 1, Number.MAX_SAFE_INTEGER) };
 }
 
-/** The holder is done. Release is final within the epoch. */
+/** A release is final within its epoch. */
 export function released(lease: Lease): Lease {
   return { ...lease, released: true };
 }
 
-/** A lattice whose values are totally ordered: the join is the greater. */
+/** A totally ordered lattice, whose join is the greater value. */
 function chain(
   validate: (json: unknown) => json is Json,
   compare: (a: Json, b: Json) => number,
@@ -151,8 +146,8 @@ function compareLast(a: Last, b: Last): number {
 }
 
 /**
- * Within one claim only its holder writes, and release is the last thing it does. A release of the
- * losing claim of an epoch does not release the winning one.
+ * Only the holder writes within one claim, and the release is its last write. Releasing the losing
+ * claim of an epoch does not release the winning one.
  */
 function compareLease(a: Lease, b: Lease): number {
   return (
@@ -164,7 +159,7 @@ function compareLease(a: Lease, b: Lease): number {
   );
 }
 
-/** The union, cut to its least members: what is cut once can be in no later join either. */
+/** The union, cut to its smallest members. A member that is cut can be in no later join either. */
 function unite(a: readonly string[], b: readonly string[]): readonly string[] {
   const union: string[] = [];
   for (let i = 0, k = 0; (i < a.length || k < b.length) && union.length < MAX_SET_MEMBERS; ) {
@@ -176,12 +171,12 @@ function unite(a: readonly string[], b: readonly string[]): readonly string[] {
   return union;
 }
 
-/** The shapes of opaque content, from the lowest rank; what fits none is below them all. */
+/** The shapes of opaque values, lowest rank first. A value that fits none ranks below all. */
 function shapes(): readonly Lattice[] {
   return [LATTICES.max, LATTICES.set, LATTICES.first, LATTICES.last, LATTICES.lease];
 }
 
-/** `same` of the common lattice of both values, else what the higher ranked of them yields. */
+/** Calls `same` if both values have one shape. Otherwise `ifA` or `ifB`, by the higher rank. */
 function shaped<T>(a: Json, b: Json, same: (lattice: Lattice) => T, ifA: T, ifB: T): T {
   const rankA = shapes().findIndex((lattice) => lattice.validate(a));
   const rankB = shapes().findIndex((lattice) => lattice.validate(b));

@@ -1,6 +1,6 @@
-// The manifest lists the deletable records that a node has stored, apart from the rows themselves.
-// Without it, a row that the database lost would look like a record whose tombstone was purged.
-// An entry is the record reduced to `born` and `deleted`, so the entry of a tombstone is a full copy.
+// The manifest lists the deletable records that a node has stored, separately from their rows.
+// Without it, a row that the database lost would look like a record whose tombstone was purged. An
+// entry is the record reduced to `born` and `deleted`, so a tombstone's entry is a full copy.
 // Invariant: an entry commits with its row, and only a purge or a proven deletion removes it.
 
 import { compareText } from './canonical.ts';
@@ -14,7 +14,7 @@ export interface Entry extends Record {
   readonly isReported?: true;
 }
 
-/** Entries by the text of their key. */
+/** Entries by `keyText`. */
 export type Manifest = ReadonlyMap<string, Entry>;
 
 export const EMPTY_MANIFEST: Manifest = new Map();
@@ -34,7 +34,7 @@ export function manifestAfter(
 }
 
 /**
- * The entries whose rows are missing, in listing order. `rows` are all the rows beyond `after`, up
+ * The entries whose rows are missing, in key scan order. `rows` are all the rows after `after`, up
  * to and including `through` (null: the end).
  */
 export function lostRows(
@@ -53,8 +53,8 @@ export function lostRows(
 }
 
 /**
- * Checks a page of a listing against the manifest, so that a lost row is never shown as deleted.
- * The page ends just before the first lost row, and the next page covers that key alone: with its
+ * Checks one range of a key scan against the manifest, so that a lost row never looks deleted. The
+ * range ends just before the first lost row, and the next range covers that key alone: with its
  * tombstone, or else with an empty vector, from which no version of Akamu infers a deletion.
  */
 export function scrubbed(manifest: Manifest, listing: KeyScan): KeyScan {
@@ -69,7 +69,7 @@ export function scrubbed(manifest: Manifest, listing: KeyScan): KeyScan {
   return { after, through, vector: EMPTY_VECTOR, records: earlier };
 }
 
-/** The greatest key of the same kind below this one, or null. Ids consist of `!` to `~`. */
+/** The greatest key of the same kind below this one, or null. IDs consist of `!` to `~`. */
 function keyBefore({ kind, id }: RecordKey): Position {
   const stem = id.slice(0, -1);
   if (id.endsWith('!')) return stem === '' ? null : { kind, id: stem };
@@ -77,7 +77,7 @@ function keyBefore({ kind, id }: RecordKey): Position {
   return { kind, id: (stem + lower).padEnd(MAX_ID_LENGTH, '~') };
 }
 
-/** Listing order: by kind, then id. Null is the beginning. */
+/** Key scan order: by kind, then ID. Null comes first. */
 export function order(a: Position, b: Position): number {
   if (a === null || b === null) return Number(a !== null) - Number(b !== null);
   return compareText(a.kind, b.kind) || compareText(a.id, b.id);

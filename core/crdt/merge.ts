@@ -1,24 +1,24 @@
-// Merging two versions of one record: field by field in the lattices of the schema. A field that is
-// absent is below every value. A tombstone is above everything that is not deleted.
-// Invariant: the content of the result is the least that is at or above both, and its dot is the
-// dot of an event with exactly this content, so whoever has seen that event needs nothing more.
-// Never here: version vectors, storage, clocks.
+// Merges two versions of one record, field by field, with the lattices of the schema. An absent
+// field is below every value, and a tombstone is above every live version.
+// Invariant: the result is the least upper bound of both versions, and its dot is that of a write
+// with exactly this content, so a node that has seen that write needs nothing more.
+// Never here: version vectors, storage or clocks.
 
 import { type Json, ownValue } from '../lib/json.ts';
 import { compareText, sameJson } from './canonical.ts';
 import type { Dot, Fields, Record } from './record.ts';
 import { MAX_UNKNOWN_FIELDS, type Schema } from './schema.ts';
 
-/** How the content of one version relates to that of another. */
+/** The partial order on versions of a record. */
 export type Relation = 'equal' | 'less' | 'greater' | 'concurrent';
 
-/** What a merge came to: nothing new, theirs under its own dot, or a new local event. */
+/** The result: keep our version, adopt theirs with its dot, or store the join as a new write. */
 export interface Merge {
   readonly outcome: 'keep' | 'adopt' | 'join';
   readonly record: Record;
 }
 
-/** The least content at or above both. */
+/** The least upper bound of two versions. */
 export function joinFields(schema: Schema, kind: string, a: Fields, b: Fields): Fields {
   const isGone = schema.isDeletable(kind) && ('deleted' in a || 'deleted' in b);
   const joined: { [field: string]: Json } = {};
@@ -33,9 +33,8 @@ export function joinFields(schema: Schema, kind: string, a: Fields, b: Fields): 
   return joined;
 }
 
-/** Relates the contents of two versions of one record. */
 export function compare(schema: Schema, kind: string, a: Fields, b: Fields): Relation {
-  // What comes from one peer comes from the others too: nearly always it is just the same.
+  // The same version arrives from several peers, so equality is by far the most common case.
   if (sameJson(a, b)) return 'equal';
   const isLess = leqFields(schema, kind, a, b);
   const isGreater = leqFields(schema, kind, b, a);
@@ -45,8 +44,8 @@ export function compare(schema: Schema, kind: string, a: Fields, b: Fields): Rel
 
 /**
  * Merges a peer's version into ours. `nextDot` is used only for the outcome `join`.
- * Equal content keeps our dot, whatever theirs is: exchanging it for another would let a record
- * drop below a cursor that a peer's paged delta has already passed (core/crdt/replica.ts).
+ * Equal content keeps our dot. Swapping it for theirs could move the record below a cursor that a
+ * peer's transfer has already passed (replica.ts).
  */
 export function mergeRecord(schema: Schema, ours: Record | undefined, theirs: Record, nextDot: Dot): Merge {
   if (ours === undefined) return { outcome: 'adopt', record: theirs };
@@ -64,7 +63,7 @@ export function mergeRecord(schema: Schema, ours: Record | undefined, theirs: Re
   }
 }
 
-/** True when b already holds everything of a. */
+/** True if `b` already includes everything in `a`. */
 export function leqFields(schema: Schema, kind: string, a: Fields, b: Fields): boolean {
   if (schema.isDeletable(kind) && ('deleted' in a || 'deleted' in b)) {
     return sameJson(joinFields(schema, kind, a, b), b);
@@ -73,7 +72,7 @@ export function leqFields(schema: Schema, kind: string, a: Fields, b: Fields): b
   for (const field of Object.keys(a)) {
     const right = ownValue(b, field);
     if (right === undefined) {
-      // A field cut off by the bound on unknown fields is in no join either.
+      // A field that the limit on unknown fields cuts off is not in the join either.
       if (schema.isKnownField(kind, field) || unknownOf(schema, kind, b) < MAX_UNKNOWN_FIELDS) return false;
       unknown++;
     } else if (a[field] !== right && !schema.latticeOf(kind, field).leq(a[field]!, right)) return false;
@@ -81,9 +80,7 @@ export function leqFields(schema: Schema, kind: string, a: Fields, b: Fields): b
   return unknown === 0 || sameJson(joinFields(schema, kind, a, b), b);
 }
 
-/**
- * The fields of either, sorted; of the unknown ones only the first few, which is still a lattice.
- */
+/** The field names of both, sorted. Only the first unknown ones stay, which is still a lattice. */
 function fieldNames(schema: Schema, kind: string, a: Fields, b: Fields): readonly string[] {
   const names = Object.keys(a);
   for (const name of Object.keys(b)) if (!Object.hasOwn(a, name)) names.push(name);

@@ -1,7 +1,6 @@
-// A replica as small facts beside the records: what has to be durable of it, and how it begins
-// again.
-// Invariant: a change of state and its records become durable together, or the vector would speak
-// for records that are not there. Facts of fetches are not kept: they begin again from the vector.
+// Stores the durable part of a replica as key-value metadata, and restores it after a restart.
+// Invariant: a state change commits together with its records, or the vector would cover records
+// that are missing. Transfers in progress are not stored; they start again from the vector.
 
 import { compareText } from './canonical.ts';
 import { type Sum, sumFromText, sumText } from './digest.ts';
@@ -11,7 +10,7 @@ import { emptyReplica, type ReplicaState } from './replica.ts';
 import type { Schema } from './schema.ts';
 import { differences, EMPTY_VECTOR, isOrigin, isSeq } from './version-vector.ts';
 
-/** Facts by name; null removes one. */
+/** Values by key; null removes a key. */
 export type Metadata = ReadonlyMap<string, string | null>;
 
 const NO_METADATA: Metadata = new Map();
@@ -21,12 +20,12 @@ const VECTORS = [
   ['floor', 'gcWatermark'],
   ['ahead', 'ahead'],
 ] as const;
-/** Not under `replica/`, where older versions reject names that they do not know. */
+/** Not under `replica/`, where older versions reject keys that they do not know. */
 const MANIFEST = 'manifest/';
 
-/** The facts that differ from one state to a later one. Give undefined for the first state. */
+/** The metadata that differs between two states. `before` is undefined for the first state. */
 export function changedMetadata(before: ReplicaState | undefined, after: ReplicaState): Metadata {
-  // Most inputs only read: this is the hot path of a request.
+  // Hot path: most inputs only read.
   if (before === after) return NO_METADATA;
   const facts = new Map<string, string | null>();
   const note = (name: string, old: string | undefined, now: string): void => {
@@ -77,8 +76,8 @@ function noteManifest(facts: Map<string, string | null>, before: Manifest, after
 }
 
 /**
- * The replica that the facts of a database describe; undefined when it has none, or when they make
- * no sense (then `broken` tells which one).
+ * Restores a replica from a database's metadata. Returns undefined if there is none, and the
+ * offending key as `broken` if it is malformed.
  */
 export function replicaFrom(
   schema: Schema,

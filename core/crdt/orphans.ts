@@ -1,8 +1,8 @@
-// Records that came in a page that was not the last, from a sender that is gone: nobody's vector
-// speaks for their events. They become own events, so that they travel on.
-// Invariant: only dots beyond the vector are given up, about which this node has promised nothing.
-// Never here: when to call it. It may be called at any time, but costs a transfer to everyone; a
-// node whose `ahead` stays over some rounds with all peers has such records.
+// Adopts orphaned records. If a sender dies partway through a chain of deltas, we hold records
+// whose dots no version vector covers. They get new local dots, so that anti-entropy spreads them.
+// Invariant: only dots beyond our vector are replaced, and we never claimed to have those.
+// Adoption is always safe, but resends the records to every peer, so core/gossip/maintenance.ts
+// waits until `ahead` has not moved for several rounds.
 
 import type { KeyedHash } from './digest.ts';
 import { digestAfter } from './digest-state.ts';
@@ -13,9 +13,8 @@ import { beyond } from './version-vector.ts';
 import type { View } from './view.ts';
 
 /**
- * Settles up to `limit` records of each of the origins, all of them unless some are given;
- * `state.ahead` has none of them when nothing is left. The rows of `view` must be of the instant of
- * `state`.
+ * Adopts up to `limit` records from each origin, or from each one in `only`. An origin leaves
+ * `state.ahead` once it has no orphans left. `view` must show the same instant as `state`.
  */
 export function adoptOrphans(
   state: ReplicaState,
@@ -38,9 +37,9 @@ export function adoptOrphans(
   const left = origins.filter((_, i) => found[i]!.length === limit);
   const isDone = (origin: Origin): boolean => origins.includes(origin) && !left.includes(origin);
   const remaining = new Map([...ahead].filter(([origin]) => !isDone(origin)));
-  // Cursors may have been handed out beyond what is taken out here.
+  // Cursors that we handed out may already be past these records.
   const generation = state.generation + 1;
-  // A record under another dot would slip past a walk that counts.
+  // A running scrub has to account for the changed dots.
   const counted = digestAfter(state, hash, steps);
   const manifest = manifestAfter(state, put);
   const settled = { ...state, ...counted, seq, ahead: remaining, manifest, generation };

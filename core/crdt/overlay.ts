@@ -1,19 +1,18 @@
-// Large vectors as a base that many share, and a few entries on top of it, so that what a write or a
-// message costs follows from what it changes and not from how many origins there ever were.
-// Invariant: no vector is ever mutated, nor a map that was made part of one; which layers a vector is
-// made of shows in nothing but time.
+// A copy-on-write map for large version vectors: a shared base with a few entries on top. The cost
+// of a write or a message then depends on what changed, not on how many origins ever existed.
+// Invariant: vectors and their layers are never mutated, and layering affects only performance.
 
 import type { Origin } from './record.ts';
 
 type Entries = ReadonlyMap<Origin, number>;
 type VectorEntry = readonly [origin: Origin, seq: number];
 
-/** From so many entries on it is worth it. */
+/** The size from which an overlay pays off. */
 const LARGE = 64;
-/** Entries on top of a base; then all become a base of their own. */
+/** With more entries on top, the overlay is flattened into a new base. */
 const MAX_ON_TOP = 64;
 
-/** Where two bases differ; found out once. */
+/** Caches the origins at which two bases differ. */
 const PLACES = new WeakMap<Entries, WeakMap<Entries, readonly Origin[]>>();
 
 class Overlay implements Entries {
@@ -59,7 +58,7 @@ class Overlay implements Entries {
   }
 }
 
-/** The vector with these entries; zero removes one. */
+/** The vector with these entries set. Zero removes an entry. */
 export function amended(vector: Entries, changes: readonly VectorEntry[]): Entries {
   if (changes.length === 0) return vector;
   const [base, before] = layersOf(vector);
@@ -81,8 +80,8 @@ function rebased(vector: Entries, changes: readonly VectorEntry[]): Entries {
 }
 
 /**
- * Origins that `a` has or `b` has, at which alone they can differ, perhaps more than once; undefined
- * when that is not known without looking at all of them.
+ * The only origins at which `a` and `b` can differ, possibly with duplicates. Undefined for small
+ * vectors, which the caller compares entry by entry.
  */
 export function differingOrigins(a: Entries, b: Entries): readonly Origin[] | undefined {
   if (a.size < LARGE || b.size < LARGE) return undefined;

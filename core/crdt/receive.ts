@@ -1,9 +1,8 @@
-// The receiver's half of anti-entropy: what to ask a peer, and what its page does to this replica.
-// Invariant: records are merged whenever they come; the vector moves only by a complete page whose
-// base this node covers and whose earlier pages it has all merged. While deletable records are
-// being reconciled with one peer, those of others wait: an old one could slip in behind the
-// listing.
-// Never here: reading the wire (page.ts), storage, which peer to call.
+// The receiving side of anti-entropy: builds sync requests, and applies deltas to the replica.
+// Invariant: records are merged whenever they arrive, but the vector advances only on a complete
+// delta whose base we cover and whose predecessors we have all merged. During a key scan with one
+// peer, deletable records from others wait, or a deleted one could slip in behind the scan.
+// Never here: decoding (delta.ts), storage, or which peer to call.
 
 import { DAY_MS } from '../lib/time.ts';
 import { type Delta, type KeyScan, type Position, type SyncRequest, sameCursor } from './delta.ts';
@@ -36,28 +35,28 @@ import {
 } from './version-vector.ts';
 import type { View } from './view.ts';
 
-/** What a page came to. */
+/** The result of receiving a delta. */
 export interface Receipt extends ReplicaUpdate {
   /**
-   * `forgotten`: the peer has seen own events that this node does not know, so its database was
-   * restored; nothing was merged, and it must take a new incarnation first. `waits`: deletable
-   * records have to wait for the reconciliation with another peer; ask again when it is over.
-   * `merged`: more is to come. `complete`: all that the peer had seen is covered now.
+   * `forgotten`: the peer has seen writes of ours that we do not know, so our database was
+   * restored. Nothing was merged, and we must take a new incarnation first. `waits`: deletable
+   * records must wait for a key scan with another peer. `merged`: more is to come. `complete`: our
+   * vector now covers the peer's.
    */
   readonly result: 'forgotten' | 'waits' | 'merged' | 'complete';
-  /** After a complete page between equal vectors: false when the contents differ nevertheless. */
+  /** Whether the digests match. Set only after a complete delta between equal vectors. */
   readonly agrees: boolean | undefined;
 }
 
 /**
- * Days that a peer may have let go of before they are old here. One that speaks of more is not
- * believed: from then on nothing that expires would ever be compared, with nobody.
+ * How many days a peer's expiry watermark may be ahead of ours. A later one is ignored, because
+ * adopting it would exclude expiring records from every future digest comparison.
  */
 const DAYS_AHEAD = 8;
-/** Own deletable records compared with one page of a listing, at most. */
+/** The most local records that are compared with one range of a key scan. */
 const LISTING_ROWS = 10_000;
 
-/** What to ask a peer next. */
+/** The next sync request for a peer. */
 export function syncRequest(state: ReplicaState, peer: string): SyncRequest {
   const pull = state.pulls.get(peer);
   const listing = pull?.scan;
@@ -72,8 +71,8 @@ export function syncRequest(state: ReplicaState, peer: string): SyncRequest {
 }
 
 /**
- * Merges a page that `readPage` let through. What expires before `expiredMs` is left out, if it was
- * let go here.
+ * Merges a delta from `decodeDelta`. Records that expire before `expiredMs` are skipped if they are
+ * also behind our expiry watermark.
  */
 export function receive(
   before: ReplicaState,
@@ -112,7 +111,7 @@ export function receive(
     : merged.state;
   const lastDay = Math.floor(expiredMs / DAY_MS) + DAYS_AHEAD;
   const followed = follow(listed, peer, page, lastDay);
-  // What the peer has just sent it has not deleted, whatever its listing said.
+  // The peer has not deleted a record that it has just sent, whatever its key scan showed.
   const isRemoved = (_: unknown, at: number): boolean => {
     return followed.mayRemove && !merging.changes(gone[at]!);
   };
@@ -122,25 +121,25 @@ export function receive(
   return { ...ended, put: merged.put, result: followed.result, agrees };
 }
 
-/** What a page does to the fetch and to the vector. */
+/** The effect of a delta on the pull and the version vector. */
 interface Progress {
   readonly state: ReplicaState;
   readonly result: 'merged' | 'complete';
-  /** The fetch has ended, and what its listing showed to be deleted counts. */
+  /** The pull has ended, so the deletions that its key scan found may be applied. */
   readonly mayRemove: boolean;
 }
 
-/** Moves the fetch, and the vector if the page allows it. */
+/** Advances the pull, and the vector too if the delta allows it. */
 function follow(state: ReplicaState, peer: string, page: Delta, lastDay: number): Progress {
   const stay = { state, result: 'merged', mayRemove: false } as const;
   const pull = state.pulls.get(peer);
-  // A page that was not asked for may be complete by itself, but takes no part in the fetch.
+  // An unsolicited delta can be complete on its own, but is not part of the pull.
   const isFetch = pull === undefined || pull.chain === page.chain;
   const vector = vectorOf(state);
   if (!coversAll(vector, page.base) || !continues(pull, page)) return stay;
   const listing = isFetch ? (pull?.scan ?? null) : null;
   if (listing !== null && !coversAll(page.gcWatermark, listing.shown)) {
-    // The peer was restored meanwhile: what it had deleted it may hold again, and no event says so.
+    // The peer was restored during the scan, so it may hold records that it showed as deleted.
     return { ...follow(withScan(state, peer, null), peer, page, lastDay), mayRemove: false };
   }
   const listedFloor = listing?.done ? listing.gcWatermark : EMPTY_VECTOR;
@@ -153,14 +152,14 @@ function follow(state: ReplicaState, peer: string, page: Delta, lastDay: number)
   return { state: after, result: 'complete', mayRemove: isFetch };
 }
 
-/** True for a page that begins where the one before ended, or at the vector. */
+/** True if a delta starts at the vector, or where the previous one ended. */
 function continues(pull: Pull | undefined, page: Delta): boolean {
   if (page.since === null) return true;
   if (pull === undefined || pull.chain !== page.chain || pull.cursor === null) return false;
   return sameCursor(page.since, pull.cursor);
 }
 
-/** Takes over the vector of a peer, and the floor that the reconciliation with it made good for. */
+/** Takes over a peer's vector, and the GC watermark that the key scan has caught up with. */
 function promote(
   state: ReplicaState,
   { isEstablished: isFromEstablished }: Delta,
@@ -170,7 +169,7 @@ function promote(
 ): ReplicaState {
   const vector = plausible(claimed, state.seen);
   const seen = joinVectors(state.seen, vector, state.origin);
-  // A peer that lies may name a floor that its vector does not reach.
+  // A Byzantine peer may claim a watermark beyond its own vector.
   const gcWatermark = joinVectors(state.gcWatermark, meetVectors(listedFloor, vector));
   const ahead = state.ahead.size === 0 ? state.ahead : beyond(state.ahead, seen);
   const peerDay = digest.day > lastDay ? state.peerDay : Math.max(state.peerDay, digest.day);
@@ -184,9 +183,7 @@ function promote(
   return isSame ? state : { ...state, seen, gcWatermark, ahead, peerDay, isEstablished };
 }
 
-/**
- * The fetch after a page that was not the last; reconciles deletions if the peer has purged some.
- */
+/** Advances an unfinished pull. Starts a key scan if we missed purged tombstones (`misses`). */
 function onward(state: ReplicaState, peer: string, page: Delta, misses: boolean): ReplicaState {
   const before = state.pulls.get(peer);
   const mayList = (reconciler(state) ?? peer) === peer;
@@ -203,7 +200,7 @@ function onward(state: ReplicaState, peer: string, page: Delta, misses: boolean)
   return { ...state, pulls, chains: state.chains + 1 };
 }
 
-/** Whether the contents agree; undefined when they cannot be compared. */
+/** Whether the digests match; undefined if they cannot be compared. */
 function agreement(
   state: ReplicaState,
   { vector, digest }: NonNullable<Delta['complete']>,
@@ -218,15 +215,15 @@ function agreement(
 }
 
 /**
- * Goes on behind the last own event that a page speaks of, so that nobody who believes in it misses
- * the next ones; undefined when there cannot be so many.
+ * Skips our sequence number to the highest that a delta attributes to us, so that peers that
+ * accepted the claim do not miss our next writes. Undefined if the number is implausible.
  */
 export function skipOwn(state: ReplicaState, page: Delta): ReplicaState | undefined {
   const seq = lastOwn(state, page);
   return seq > state.seq + MAX_SEQ_JUMP ? undefined : { ...state, seq };
 }
 
-/** The last event of this node that the page speaks of. */
+/** The highest sequence number of our origin anywhere in a delta. */
 function lastOwn({ origin }: ReplicaState, page: Delta): number {
   const { base, known, gcWatermark: floor, complete, scan: listing, records } = page;
   const vectors = [base, floor, complete?.vector, listing?.vector];
@@ -239,7 +236,7 @@ function lastOwn({ origin }: ReplicaState, page: Delta): number {
   return last;
 }
 
-/** The listing of the page when it is the next one of the reconciliation under way. */
+/** The delta's key scan range, if it is the one that the running scan expects next. */
 function expectedListing(state: ReplicaState, peer: string, page: Delta): KeyScan | null {
   const pull = state.pulls.get(peer);
   if (page.scan === null || pull?.scan == null || pull.scan.done) return null;
@@ -248,8 +245,8 @@ function expectedListing(state: ReplicaState, peer: string, page: Delta): KeySca
 }
 
 /**
- * Own records in the range of a listing, with manifest entries in place of lost rows, and up to
- * where they were all read; null: the end.
+ * Our records in the range of a key scan, with manifest entries in place of lost rows. `through` is
+ * how far they were read (null: to the end).
  */
 function rangeOf(
   { manifest }: ReplicaState,
@@ -264,7 +261,7 @@ function rangeOf(
   return { rows: [...inside, ...lostRows(manifest, inside, listing.after, through)], through };
 }
 
-/** The fetch after one page of the listing. */
+/** Advances a key scan by one range. */
 function listedThrough(
   state: ReplicaState,
   peer: string,

@@ -1,31 +1,31 @@
-// The last records that were written or merged here, by origin and number: what peers lack is nearly
-// always among them, and is then served without asking the database.
-// Invariant: what is said of a range is exactly what the database would say at this place of the
-// log; where a range is not wholly remembered, nothing is said.
-// Never here: records by key (cache.ts), what of them is served.
+// An index of the most recently written or merged records, by dot. Peers nearly always lack only
+// these, so most deltas are built without reading the database.
+// Invariant: a range is returned exactly as the database would return it at this point of the
+// effect log, or not at all.
+// Never here: lookups by key (core/runtime/cache.ts), or what goes into a delta.
 
 import { assert } from '../lib/assert.ts';
 import { keyText, type Origin, type Record, type RecordKey } from './record.ts';
 import { MAX_ORIGINS, type VersionVector } from './version-vector.ts';
 
 interface Stream {
-  /** Everything of this origin beyond this number is in `rows`. */
+  /** `rows` has every record of this origin after this sequence number. */
   after: number;
-  /** By number. */
+  /** Sorted by sequence number. */
   readonly rows: Record[];
 }
 
-/** Of all that is remembered, when it is too much. */
+/** The share of the index that is evicted when it is full. */
 const FORGOTTEN_SHARE = 1 / 32;
 
 export class Recent {
   readonly #limit: number;
   readonly #before: VersionVector;
   readonly #streams = new Map<Origin, Stream>();
-  /** All that is remembered, by key; what was written last comes last. */
+  /** All indexed records by key, oldest write first. */
   readonly #records = new Map<string, Record>();
 
-  /** `before`: the greatest number of each origin among the records that are held already. */
+  /** `before` has the highest sequence number of each origin that is already stored. */
   constructor(limit: number, before: VersionVector) {
     assert(limit >= 1, 'something is remembered');
     this.#limit = limit;
@@ -36,7 +36,7 @@ export class Recent {
     return this.#records.size;
   }
 
-  /** The first `limit` records beyond a number, by number; undefined when that is not known here. */
+  /** The first `limit` records after a sequence number; undefined if the index may lack some. */
   rows(origin: Origin, afterSeq: number, limit: number): readonly Record[] | undefined {
     const stream = this.#streams.get(origin);
     if (stream === undefined) {
@@ -48,7 +48,7 @@ export class Recent {
     return stream.rows.slice(start, start + limit);
   }
 
-  /** A version that was stored, in the place of the one before. */
+  /** Indexes a stored version in place of the previous one. */
   write(record: Record): void {
     this.remove(record);
     const { origin, seq } = record.dot;
@@ -59,7 +59,7 @@ export class Recent {
     if (this.#records.size > this.#limit) this.#forgetOldest();
   }
 
-  /** One of many versions that were stored: neither it nor what is below it is remembered. */
+  /** Notes a version from a bulk transfer. It is not indexed, and its origin's earlier ones go. */
   pass(record: Record): void {
     this.remove(record);
     const { origin, seq } = record.dot;
@@ -67,7 +67,6 @@ export class Recent {
     if (stream !== undefined && seq > stream.after) this.#forgetThrough(stream, seq);
   }
 
-  /** A record that is stored no more. */
   remove(key: RecordKey): void {
     const text = keyText(key);
     const record = this.#records.get(text);
@@ -91,8 +90,8 @@ export class Recent {
   }
 
   /**
-   * Forgets what was written longest ago, and with it all below it in its stream. Many at once: to
-   * find the first of a map and to drop the first of a list both take as long as they are.
+   * Evicts the oldest writes, and everything before them in their streams. It works in batches
+   * because finding the first entry of a map and shifting an array both take linear time.
    */
   #forgetOldest(): void {
     const through = new Map<Origin, number>();
@@ -112,7 +111,7 @@ export class Recent {
   }
 }
 
-/** Where the first row beyond a number stands. Mostly near the end: what is new is asked for. */
+/** The index of the first row after a sequence number, by binary search. */
 function firstBeyond(rows: readonly Record[], seq: number): number {
   let low = 0;
   let high = rows.length;

@@ -1,13 +1,13 @@
-// The unit of replication and of storage: a record of one kind, whose fields each belong to a
-// lattice (schema.ts), stamped with the dot of the event whose content it equals.
-// Invariant: a record is plain JSON data, never mutated after it was made.
+// A record is the unit of replication and storage. Each field belongs to a lattice (schema.ts), and
+// the dot identifies the write that produced the record's current content.
+// Invariant: a record is plain JSON data, and is never mutated.
 
 import type { Json } from '../lib/json.ts';
 
-/** An origin is one incarnation of one node: `<node id>.<incarnation>`. It numbers its own events. */
+/** One incarnation of one node: `<node id>.<incarnation>`. Each origin numbers its own writes. */
 export type Origin = string;
 
-/** The event a record's content equals: the seq-th event of an origin, counted from 1. */
+/** Identifies a write: its origin, and its sequence number there, counted from 1. */
 export interface Dot {
   readonly origin: Origin;
   readonly seq: number;
@@ -20,25 +20,25 @@ export interface RecordKey {
 
 export type Fields = { readonly [field: string]: Json };
 
-/** The content of a record, before or without its dot. */
+/** A record without its dot. */
 export interface Draft extends RecordKey {
   readonly fields: Fields;
 }
 
-/** One version of a replicated record. Unknown kinds and fields are kept and passed on untouched. */
+/** One version of a replicated record. Unknown kinds and fields are passed on unchanged. */
 export interface Record extends Draft {
   readonly dot: Dot;
 }
 
 /**
- * True for records that a node keeps for itself. A dot in the name of a kind is refused by peers of
- * every version, so such a record neither comes from another node nor goes to one.
+ * True for records that are never replicated. Their kind has a period in its name, which peers of
+ * every version reject.
  */
 export function isLocal({ kind }: Pick<RecordKey, 'kind'>): boolean {
   return kind.includes('.');
 }
 
-/** The dot of local records: no event of any node. */
+/** The placeholder dot of local records. */
 export const NO_EVENT: Dot = { origin: '-', seq: 0 };
 
 /** The key as one string, for maps. Kinds contain no slash. */

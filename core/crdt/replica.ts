@@ -1,15 +1,15 @@
-// A replica: what one node knows beside its records. Each origin numbers its events; a record
-// carries the dot of an event whose content it equals; `vector` says which events were seen.
+// A replica is the replication state that a node keeps next to its records. Each origin numbers its
+// writes, a record carries the dot of one, and the version vector says which have been seen.
 //
-//   Held(e):    a record at or above the content of e, or e's record was deleted or has expired.
-//   Invariant:  vector covers e  ⇒  Held(e).
+//   Held(w):    we store a version that includes write w, or its record was deleted or expired.
+//   Invariant:  the vector covers w  ⇒  Held(w).
 //
-// A write takes the next dot. A merge keeps, adopts theirs with its dot, or makes a new event of
-// the join, so Held is never lost. A page moves no vector: while it travels, the sender may replace
-// a record by one that is in no page yet. Only when at one instant nothing is left beyond the
-// cursors, and no tombstone was missed (floor ≤ vector), does the receiver hold all that the
-// sender's vector covers. A record that is absent while its birth dot is covered was either deleted
-// or lost by a database; merging.ts tells the two apart.
+// A write takes the next dot. A merge keeps our version, adopts theirs with its dot, or stores the
+// join as a new write, so Held stays true. A partial delta does not advance the vector, because the
+// sender may meanwhile replace a record with a version that is in no delta yet. The receiver holds
+// all that the sender's vector covers only when, at one instant, nothing is left beyond the cursors
+// and no tombstone was missed (GC watermark ≤ vector). A record that is absent although its
+// creation dot is covered was either deleted or lost; delta-merge.ts tells the two apart.
 
 import { assert } from '../lib/assert.ts';
 import { DAY_MS } from '../lib/time.ts';
@@ -33,79 +33,75 @@ import {
   withDot,
 } from './version-vector.ts';
 
-/** Pages of other peers that wait for one reconciliation, at most. */
+/** The most deltas from other peers that wait for one key scan. */
 const MAX_WAITS = 64;
 
-/** What is being fetched from one peer. Lost with the process: then the fetch starts again. */
+/** A transfer from one peer. It is not persisted, so it starts over after a restart. */
 export interface Pull {
-  /** Where the peer's last page ended. */
+  /** Where the peer's last delta ended. */
   readonly cursor: Cursor | null;
-  /**
-   * Names the pages that led to the cursor, so that a page of an earlier fetch is not taken for
-   * one.
-   */
+  /** Identifies this chain of deltas, so that a late delta of an earlier pull cannot join it. */
   readonly chain: string;
-  /** Ask for everything the peer has, whatever was seen: the cure for a divergence. */
+  /** A full sync: request everything, whatever our vector covers. It repairs a divergence. */
   readonly everything: boolean;
-  /** The full reconciliation of deletable records that is under way or done. */
+  /** The key scan, if one is running or has finished. */
   readonly scan: {
-    /** The peer's floor when it began, which it therefore makes good for. */
+    /** The peer's GC watermark when the scan began, which the scan catches up with. */
     readonly gcWatermark: VersionVector;
-    /** The highest floor that its pages have shown: `gone` rests on it. */
+    /** The highest watermark that the peer has shown during the scan. `gone` depends on it. */
     readonly shown: VersionVector;
     readonly after: Position;
     readonly done: boolean;
-    /** Own records that were deleted, as the listing shows; removed when the vector moves. */
+    /** Our records that the scan showed as deleted. They are removed when the vector advances. */
     readonly gone: readonly RecordKey[];
-    /** Pages of other peers that had to wait for it. */
+    /** How many deltas from other peers have had to wait for it. */
     readonly waits: number;
   } | null;
 }
 
 export interface ReplicaState extends DigestState {
   readonly schema: Schema;
-  /** The own origin: this node in this incarnation. */
+  /** This node in its current incarnation. */
   readonly origin: Origin;
-  /** The number of the last own event. */
+  /** The sequence number of our last write. */
   readonly seq: number;
-  /** What was seen of other origins. The own origin is never in it. */
+  /** The version vector for all other origins. */
   readonly seen: VersionVector;
-  /** Up to where tombstones have been purged here, or by whom the state was taken from. */
+  /** The dots up to which tombstones were purged, here or on a node whose state we took over. */
   readonly gcWatermark: VersionVector;
-  /** Greatest dots of records held beyond `seen`, from pages that were not the last. */
+  /** The highest dots that we hold beyond `seen`. They come from partial deltas. */
   readonly ahead: VersionVector;
   /** The deletable records that the database should hold. */
   readonly manifest: Manifest;
-  /** Some peer had let go of what expires before this day when its vector was taken over. */
+  /** The latest expiry watermark, as a day, of any peer whose vector we took over. */
   readonly peerDay: number;
-  /** This node has served: alone, or after it had merged what a cluster knows. */
+  /** This node has served before, in single-node mode or after its initial sync. */
   readonly isEstablished: boolean;
-  /** This process. It and all below are not persisted. */
+  /** Identifies this process. This member and those below are not persisted. */
   readonly boot: string;
-  /** What the own clock has shown for some time, Unix ms; 0 while that cannot be told. */
+  /** The expiry clock: a time that our clock has been past for a while, Unix ms; 0 if unknown. */
   readonly clockMs: number;
-  /** Counts records that came in below a cursor that may have been handed out. */
+  /** Incremented when a record may have arrived below a cursor, which invalidates all cursors. */
   readonly generation: number;
-  /** Counts the fetches begun, to name them. */
+  /** A counter for chain IDs. */
   readonly chains: number;
-  /** Per peer. */
+  /** By peer. */
   readonly pulls: ReadonlyMap<string, Pull>;
 }
 
-/** A write: all fields of the record as they should be, and the version it replaces. */
+/** A write: the desired fields of a record, and the version that it replaces. */
 export interface Change extends RecordKey {
   readonly before: Record | undefined;
   readonly fields: Fields;
 }
 
-/** A new state, and what has to become durable together with it. */
+/** A new state, and the record changes that must commit with it. */
 export interface ReplicaUpdate {
   readonly state: ReplicaState;
   readonly put: readonly Record[];
   readonly remove: readonly RecordKey[];
 }
 
-/** A node that has seen nothing. */
 export function emptyReplica(schema: Schema, origin: Origin, boot: string): ReplicaState {
   return {
     schema,
@@ -128,10 +124,10 @@ export function emptyReplica(schema: Schema, origin: Origin, boot: string): Repl
   };
 }
 
-/** The last vector made of what was seen of others, with the own event that is its last. */
+/** Caches `vectorOf` by `seen`, with the local dot that it was computed for. */
 const VECTORS = new WeakMap<VersionVector, Dot & { readonly vector: VersionVector }>();
 
-/** The version vector: what was seen of every origin, the own one included. */
+/** The whole version vector, including our own origin. */
 export function vectorOf({ seen, origin, seq }: ReplicaState): VersionVector {
   const made = VECTORS.get(seen);
   if (made !== undefined && made.seq === seq && made.origin === origin) return made.vector;
@@ -140,20 +136,20 @@ export function vectorOf({ seen, origin, seq }: ReplicaState): VersionVector {
   return vector;
 }
 
-/** The greatest number of each origin among the records held, seen or not. */
+/** The highest stored sequence number of each origin, including dots beyond the vector. */
 export function storedVector(state: ReplicaState): VersionVector {
   return joinVectors(vectorOf(state), state.ahead);
 }
 
-/** The dot of the next own event. */
+/** The dot of our next write. */
 export function nextDot(state: ReplicaState): Dot {
   return { origin: state.origin, seq: state.seq + 1 };
 }
 
 /**
- * Local writes, in this order; what refers to a record is written after it. Fields that would step
- * back stay where they are, and a write that changes nothing makes no event. Without a hash no
- * digest is kept: a node that works alone has nobody to compare with.
+ * Applies local writes in order; a record must come before those that refer to it. A field that
+ * would move backwards keeps its value, and a write that changes nothing takes no dot. Without
+ * `hash`, no digest is kept, because in single-node mode there is no peer to compare with.
  */
 export function write(
   state: ReplicaState,
@@ -165,7 +161,7 @@ export function write(
   const steps: Step[] = [];
   for (const { kind, id, before, fields } of changes) {
     const wanted = before === undefined ? fields : joinFields(state.schema, kind, before.fields, fields);
-    // A join is never below what it was made of: here not above means equal.
+    // A join is never below its inputs, so ≤ means equal here.
     if (before !== undefined && leqFields(state.schema, kind, wanted, before.fields)) continue;
     const dot = { origin: state.origin, seq: ++seq };
     const isBirth = before === undefined && state.schema.isDeletable(kind);
@@ -188,12 +184,12 @@ export function write(
   };
 }
 
-/** The fields that delete a record of a deletable kind, to be written like any other change. */
+/** The fields that turn a deletable record into a tombstone. Write them like any other change. */
 export function deletion(at: Timestamp): Fields {
   return { deleted: first(at, true) };
 }
 
-/** Takes a new incarnation: from now on the old origin is one like those of other nodes. */
+/** Takes a new incarnation. From now on, the old origin is treated like another node's. */
 export function reincarnate(state: ReplicaState, origin: Origin): ReplicaState {
   const seen = vectorOf(state);
   assert(origin !== state.origin && !seen.has(origin), `${origin} has written before`);
@@ -201,27 +197,25 @@ export function reincarnate(state: ReplicaState, origin: Origin): ReplicaState {
 }
 
 /**
- * Lets go of orders and authorizations that expired more than `retentionMs` ago: from the digest at
- * once, and none comes back from a peer. The rows below `horizonMs` can be removed at leisure.
+ * Drops records that expired more than `retentionMs` ago from the digest, so that no peer can bring
+ * them back. The rows before `expiryWatermarkMs` can then be removed at any time.
  */
 export function expire(state: ReplicaState, nowMs: number, retentionMs: number): ReplicaState {
   const day = Math.floor((nowMs - retentionMs) / DAY_MS);
   return { ...state, digest: forgetDays(state.digest, day) };
 }
 
-/** Records of expiring kinds that expire before this moment no longer exist. */
+/** Records that expire before this time count as removed. */
 export function expiryWatermarkMs(state: ReplicaState): number {
   return state.digest.horizonDay * DAY_MS;
 }
 
-/** The first day of expiry from which contents can be compared: all that is covered is held. */
+/** The first day of expiry from which we hold all that we cover, and can compare digests. */
 export function compareDay(state: ReplicaState): number {
   return Math.max(state.peerDay, state.digest.horizonDay);
 }
 
-/**
- * Purges those of the given records that are tombstones older than `ttlMs`, and raises the floor.
- */
+/** Purges the tombstones in `records` that are older than `ttlMs`, and raises the GC watermark. */
 export function purge(
   state: ReplicaState,
   records: readonly Record[],
@@ -231,7 +225,7 @@ export function purge(
   const vector = vectorOf(state);
   const remove = records.filter((record) => {
     const isDue = state.schema.isTombstone(record) && deletedMs(record) + ttlMs <= nowMs;
-    // Whoever lacks a record must have seen its birth to know that it was deleted.
+    // Without the tombstone, only a covered creation dot shows that the record was deleted.
     const born = dotFromText(record.fields['born']) ?? record.dot;
     return isDue && covers(vector, record.dot) && covers(vector, born);
   });
@@ -240,7 +234,7 @@ export function purge(
   return { state: { ...state, gcWatermark, manifest }, put: [], remove };
 }
 
-/** Gives up fetching from a peer: the next fetch starts from the vector. */
+/** Abandons the pull from a peer. The next one starts from the vector. */
 export function dropPull(state: ReplicaState, peer: string): ReplicaState {
   if (!state.pulls.has(peer)) return state;
   const pulls = new Map(state.pulls);
@@ -248,15 +242,15 @@ export function dropPull(state: ReplicaState, peer: string): ReplicaState {
   return { ...state, pulls };
 }
 
-/** A peer does not answer: what is being reconciled with it holds up others no longer. */
+/** Marks a peer as unresponsive, so that a key scan with it no longer blocks other peers. */
 export function stall(state: ReplicaState, peer: string): ReplicaState {
   const pull = state.pulls.get(peer);
   return pull?.scan == null ? state : withScan(state, peer, { waits: MAX_WAITS });
 }
 
 /**
- * A peer has to wait, if `mustWait`, for the reconciliation with another one. It does so for so
- * many of its pages only: then that one is given up, to begin again when its turn comes.
+ * If `mustWait`, counts a delta that has to wait for the key scan with another peer. After
+ * `MAX_WAITS` of them that scan is abandoned, and starts over when its turn comes.
  */
 export function waitTurn(state: ReplicaState, peer: string, mustWait: boolean): ReplicaState {
   const other = reconciler(state);
@@ -266,13 +260,13 @@ export function waitTurn(state: ReplicaState, peer: string, mustWait: boolean): 
   return mustWait ? withScan(state, other, { waits: waits + 1 }) : state;
 }
 
-/** The peer that deletable records are being reconciled with, if any. */
+/** The peer with which a key scan is in progress, if any. */
 export function reconciler(state: ReplicaState): string | undefined {
   for (const [peer, { scan: listing }] of state.pulls) if (listing !== null) return peer;
   return undefined;
 }
 
-/** A fetch with its reconciliation changed or (null) given up. */
+/** Updates the key scan of a pull, or abandons it (null). */
 export function withScan(
   state: ReplicaState,
   peer: string,
@@ -284,8 +278,8 @@ export function withScan(
 }
 
 /**
- * Fetches everything from a peer and reconciles deletions, because digests differ. Unchanged while
- * deletions are being reconciled with some peer.
+ * Starts a full sync and a key scan with a peer, because the digests differ. It does not start
+ * while any other key scan is in progress.
  */
 export function pullEverything(before: ReplicaState, peer: string): ReplicaState {
   const state = waitTurn(before, peer, true);
@@ -301,7 +295,7 @@ export function pullEverything(before: ReplicaState, peer: string): ReplicaState
   return { ...state, chains, pulls: new Map(state.pulls).set(peer, pull) };
 }
 
-/** A reconciliation of deletions that begins at this floor of the peer. */
+/** A key scan that starts at this GC watermark of the peer. */
 export function newScan(floor: VersionVector): Pull['scan'] {
   return { gcWatermark: floor, shown: floor, after: null, done: false, gone: [], waits: 0 };
 }

@@ -1,8 +1,8 @@
-// Counts what the database holds: a node that works alone keeps no digest, and a disk can lose what
-// the digest still speaks for. After a start, and when contents have diverged, all records are
-// walked by origin and number, which finds kinds of every version.
-// Invariant: a record counts once, whatever is written meanwhile; all events of one dot are counted
-// together.
+// The scrub rebuilds the digest from the database, because single-node mode keeps no digest and a
+// disk can lose rows. It runs after a start and after a divergence. It reads records in dot order,
+// so it also finds kinds that this version does not know.
+// Invariant: each record is counted once, whatever is written meanwhile, and records that share a
+// dot are counted together.
 
 import { assert } from '../lib/assert.ts';
 import { advance, type Digest, digestFrom, forgetDays, type KeyedHash } from './digest.ts';
@@ -13,12 +13,12 @@ import { type ReplicaState, type ReplicaUpdate, storedVector } from './replica.t
 import { beyond, EMPTY_VECTOR, joinVectors } from './version-vector.ts';
 import type { Range, View } from './view.ts';
 
-/** Origins that one step of the walk looks at: many of them have left next to nothing. */
+/** Origins per batch. Many origins have almost no records left. */
 const ORIGINS = 100;
-/** Records of one dot that are counted: only who lies, or was copied while it ran, has several. */
+/** The most records counted for one dot. Only a Byzantine or cloned node reuses a dot. */
 const MAX_OF_ONE_DOT = 10_000;
 
-/** Begins the walk; one that is under way is broken off. */
+/** Starts a scrub, replacing any that is in progress. */
 export function beginScrub(state: ReplicaState): ReplicaState {
   const to = storedVector(state);
   const isCounted = to.size === 0 || (state.hasDigest && state.digest.sums.size > 0);
@@ -27,8 +27,8 @@ export function beginScrub(state: ReplicaState): ReplicaState {
 }
 
 /**
- * Counts about `limit` records more. The rows of `view` may be older than `state`: `see` is shown each
- * and says whether it is stored as it was. Only of records that came in late none may be missing.
+ * Scrubs about `limit` more records. The rows of `view` may be older than `state`, so `see` reports
+ * whether each is still current. They must include all records that arrived late.
  */
 export function scrub(
   state: ReplicaState,
@@ -52,7 +52,7 @@ export function scrub(
     return [origin, Math.min(last, pages[at]!.through)];
   });
   const from = joinVectors(recount.from, new Map(reached));
-  // A database that an older version wrote has no manifest yet.
+  // A database written by an older version has no manifest yet.
   const manifest = manifestAfter(state, rows);
   return {
     state: { ...state, manifest, scrub: { ...recount, from, sums } },
@@ -61,26 +61,26 @@ export function scrub(
   };
 }
 
-/** Whether the records are others than the digest has spoken for. */
+/** Whether the scrub found records that differ from the previous digest. */
 export function hasLost(before: ReplicaState, after: ReplicaState): boolean {
   const day = after.digest.horizonDay;
   return before.hasDigest && digestFrom(before.digest, day) !== digestFrom(after.digest, day);
 }
 
-/** The walk is over: its digest is that of the contents. */
+/** Ends the scrub, and makes its sums the digest. */
 function counted(state: ReplicaState, { sums }: Scrub): ReplicaState {
   const { horizonDay } = state.digest;
   const digest: Digest = { sums: forgetDays({ sums, horizonDay }, horizonDay).sums, horizonDay };
   return { ...state, digest, hasDigest: true, scrub: null };
 }
 
-/** The first rows of each range, and the number up to which these are all. */
+/** The first rows of a range, and the sequence number up to which they are complete. */
 interface Rows {
   readonly rows: readonly Record[];
   readonly through: number;
 }
 
-/** About `most` rows of each range. Where a page ends among records of one dot, it has none of them. */
+/** About `most` rows of each range. Records that share a dot are never split between batches. */
 function wholeDots(view: View, ranges: readonly Range[], most: number): readonly Rows[] {
   const pages = view.ranges(ranges, most).map((rows): Rows | undefined => {
     if (rows.length < most) return { rows, through: Number.POSITIVE_INFINITY };

@@ -1,8 +1,8 @@
-// The sender's half of anti-entropy: the page that answers an ask. Events are taken per origin in
-// the order of their numbers; if not everything fits, what is urgent is sought ahead and goes
-// first, but for a newcomer, who does nothing before it has all.
-// Invariant: a page is complete only if at the instant of the state nothing that the asker lacks is
-// left out of this page and the ones before it. Serving changes nothing.
+// The sending side of anti-entropy: builds the delta for a sync request. Records are sent by origin
+// in sequence order. If not all fit, urgent records go first, except to a new node, which serves
+// nothing until it has everything.
+// Invariant: a delta is complete only if it and its predecessors hold all that the requester lacks
+// at the instant of `state`. Serving changes no state.
 
 import { assert } from '../lib/assert.ts';
 import { compareText, sizeOf } from './canonical.ts';
@@ -25,41 +25,41 @@ import type { Range, View } from './view.ts';
 
 export interface DeltaLimits {
   readonly records: number;
-  /** About how many bytes before compression. One record fits always. */
+  /** Approximate size before compression. The first record always fits. */
   readonly bytes: number;
 }
 
-/** Rows read of one origin even when there are very many. */
+/** The fewest rows read for each origin, however many origins there are. */
 const MIN_ROWS = 16;
-/** So many times faster than all is what is urgent sought. */
+/** The search for urgent records reads this many times as many rows as the bulk transfer. */
 const LOOKAHEAD = 4;
 
-/** Origins looked at for one page. Of most processes that are gone little is left. */
+/** The most origins in one delta. Most past incarnations have few records left. */
 const MAX_DELTA_ORIGINS = 1024;
 /**
- * Records of one dot that a page takes however full it is: a cursor names dots, so what comes after
- * the end of a page must not have the dot of what came before. Only a node that lies, or one that
- * was copied while it ran, uses a dot twice.
+ * How many records with the same dot may overflow a full delta. A cursor consists of dots, so a
+ * delta must not end between two such records. Only a Byzantine node, or one that was cloned while
+ * it ran, reuses a dot.
  */
 const MAX_OF_ONE_DOT = 16;
 
-/** What is read of one origin, and from where. */
+/** The rows that were read for one origin. */
 interface Stream {
   readonly origin: Origin;
-  /** Its greatest number held. */
+  /** The highest sequence number that we hold. */
   readonly last: number;
-  /** Everything up to here is known to the asker or was sent. */
+  /** The requester has, or was sent, everything up to this number. */
   readonly from: number;
-  /** Everything urgent up to here was sent. */
+  /** All urgent records up to this number were sent. */
   readonly urgentFrom: number;
   readonly rows: readonly Record[];
-  /** Rows beyond `urgentFrom`; the same rows when nothing urgent was sent ahead yet. */
+  /** The rows after `urgentFrom`; the same as `rows` if none were sent ahead yet. */
   readonly urgentRows: readonly Record[];
-  /** `rows` reach the end of what there is. */
+  /** No rows exist after `rows`. */
   readonly isWhole: boolean;
 }
 
-/** The page that answers an ask. */
+/** Builds the delta that answers a sync request. */
 export function serve(
   state: ReplicaState,
   view: View,
@@ -94,12 +94,12 @@ export function serve(
   };
 }
 
-/** True for who has seen nothing but its own events. */
+/** True if the requester has seen only its own writes. */
 export function isNewcomer({ vector, origin }: SyncRequest): boolean {
   return vector.size <= 1 && [...vector.keys()].every((seen) => seen === origin);
 }
 
-/** A cursor, unless a record may have come in below it since, or it is of another process. */
+/** The cursor, unless it is from another process or a record may have arrived below it since. */
 function usable(state: ReplicaState, cursor: Cursor | null): Cursor | null {
   if (cursor === null || cursor.boot !== state.boot) return null;
   return cursor.generation === state.generation ? cursor : null;
@@ -114,9 +114,9 @@ function readStreams(
 ): { readonly streams: readonly Stream[]; readonly areAll: boolean } {
   const held = storedVector(state);
   const bulk = joinVectors(ask.vector, since?.bulk ?? EMPTY_VECTOR);
-  // The idle case: nothing is read, whatever is held.
+  // The idle case needs no reads.
   if (coversAll(bulk, held)) return { streams: [], areAll: true };
-  // The own events first: they are why peers call.
+  // Our own writes go first, because they are why peers call.
   const rank = (origin: Origin): number => (origin === state.origin ? 0 : 1);
   const starts: Omit<Stream, 'rows' | 'urgentRows' | 'isWhole'>[] = [];
   for (const [origin, last] of beyond(held, bulk)) {
@@ -128,7 +128,7 @@ function readStreams(
   }
   const areAll = starts.splice(MAX_DELTA_ORIGINS).length === 0;
   const share = Math.ceil((2 * records) / Math.max(1, starts.length));
-  // One more than fits the page shows that there is more. The first page looks ahead as it is.
+  // One extra row shows that more follow. The first delta's rows double as its lookahead.
   const isNew = isNewcomer(ask);
   const isFirst = since === null && !isNew;
   const limit = Math.max(MIN_ROWS, isFirst ? share : Math.min(records + 1, share));
@@ -152,7 +152,7 @@ function readStreams(
 }
 
 /**
- * Adds the tombstones of a range that only the manifest still has. Otherwise the asker's vector
+ * Adds the tombstones of a range that only the manifest still has. Otherwise the requester's vector
  * would pass a deletion that it never received.
  */
 function withLostTombstones(
@@ -169,7 +169,7 @@ function withLostTombstones(
   return [...rows, ...lost].sort((a, b) => a.dot.seq - b.dot.seq).slice(0, limit);
 }
 
-/** A page that is not the last: half of it for what is urgent ahead, the rest in order. */
+/** Fills a partial delta: up to half with urgent records, and the rest in sequence order. */
 function fill(
   state: ReplicaState,
   streams: readonly Stream[],
@@ -186,14 +186,14 @@ function fill(
     const ahead = urgent.get(origin)!;
     const left = firstLeft(state.schema, basket, rows, ahead);
     const taken = left < 0 ? rows : rows.slice(0, left);
-    // Where nothing is left the cursor goes to the end, or events without a record would keep it.
+    // If no rows are left, skip to the end, or overwritten dots would hold the cursor back.
     bulk.set(origin, left < 0 && isWhole ? last : reachedBy(taken, from, left < 0));
   }
   const { boot, generation } = state;
   return { records: basket.records, next: { boot, generation, bulk, urgent } };
 }
 
-/** Where the first row stands that there is no room for; less than zero: all of them are taken. */
+/** Adds rows to the batch. Returns the index of the first that does not fit, or -1. */
 function firstLeft(schema: Schema, basket: Batch, rows: readonly Record[], ahead: number): number {
   return rows.findIndex((row, at) => {
     const isSame = row.dot.seq === rows[at - 1]?.dot.seq;
@@ -201,14 +201,14 @@ function firstLeft(schema: Schema, basket: Batch, rows: readonly Record[], ahead
   });
 }
 
-/** Up to which event rows reach. `isCut`: the next one may have the dot of the last. */
+/** The sequence number that the rows reach. `isCut`: the next row may share the last dot. */
 function reachedBy(rows: readonly Record[], from: number, isCut: boolean): number {
   const last = rows.at(-1)?.dot.seq ?? from;
   const before = isCut ? rows.findLast(({ dot }) => dot.seq < last) : undefined;
   return before?.dot.seq ?? last;
 }
 
-/** Takes what is urgent while less than half of the basket is full; up to where it got. */
+/** Takes urgent rows until the batch is half full. Returns the sequence number reached. */
 function takeUrgent(schema: Schema, basket: Batch,
   from: number,
   rows: readonly Record[],
@@ -224,16 +224,14 @@ function takeUrgent(schema: Schema, basket: Batch,
   return reached;
 }
 
-/**
- * Where a complete page ends: wanted by an asker that must reconcile deletions before it can end.
- */
+/** The cursor after a complete delta, for a requester that has to finish a key scan first. */
 function endOf(state: ReplicaState, ask: SyncRequest): Cursor | null {
   if (ask.scan === null && coversAll(ask.vector, state.gcWatermark)) return null;
   const all = storedVector(state);
   return { boot: state.boot, generation: state.generation, bulk: all, urgent: all };
 }
 
-/** Cursors for origins that this page did not look at. */
+/** Carries over the cursor positions of origins that this delta did not read. */
 function alreadySent(next: Cursor, since: Cursor | null): Pick<Cursor, 'bulk' | 'urgent'> {
   const bulk = joinVectors(since?.bulk ?? EMPTY_VECTOR, next.bulk);
   const urgent = joinVectors(since?.urgent ?? EMPTY_VECTOR, next.urgent);
@@ -249,7 +247,7 @@ function lastKnown(state: ReplicaState, origin: Origin | null): Dot | null {
   return origin === null || seq === undefined ? null : { origin, seq };
 }
 
-/** One page of the listing of everything deletable. */
+/** One range of a key scan. */
 function list(state: ReplicaState, view: View, after: Position, limits: DeltaLimits): KeyScan {
   const rows = view.deletables(after, limits.records);
   const basket = new Batch(limits);
@@ -266,19 +264,19 @@ function digestOf(state: ReplicaState): NonNullable<Delta['complete']>['digest']
   return { day, sum: isWhole ? digestFrom(state.digest, day) : null };
 }
 
-/** Records up to a limit; the first one always fits. */
+/** Collects records up to a limit. The first one always fits. */
 class Batch {
   readonly records: Record[] = [];
   readonly #limits: DeltaLimits;
   #bytes = 0;
-  /** Records in a row that there was no room for. */
+  /** Consecutive records that were added beyond the limit. */
   #forced = 0;
 
   constructor(limits: DeltaLimits) {
     this.#limits = limits;
   }
 
-  /** False when there is no room. `mustFit`: it has the dot of the one before. */
+  /** Returns false if the record does not fit. `mustFit`: it shares the previous record's dot. */
   take(record: Record, mustFit = false): boolean {
     const size = sizeOf(recordToJson(record));
     const { records, bytes } = this.#limits;

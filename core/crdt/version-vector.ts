@@ -1,6 +1,6 @@
-// Version vectors: per origin, up to which of its events a node has seen. An origin that is missing
-// stands at zero. The size is one entry per incarnation that ever wrote, whatever the records.
-// Invariant: a vector is never mutated; the text form is sorted, so one vector has one form.
+// Version vectors: for each origin, how many of its writes a node has seen. A missing origin counts
+// as zero. There is one entry for each incarnation that ever wrote, however many records exist.
+// Invariant: a vector is never mutated, and its encoding is sorted, so it has only one.
 
 import type { Json } from '../lib/json.ts';
 import { compareText } from './canonical.ts';
@@ -11,33 +11,33 @@ export type VersionVector = ReadonlyMap<Origin, number>;
 
 export const EMPTY_VECTOR: VersionVector = new Map();
 
-/** An origin whose entry is another one; zero: it has none. */
+/** A changed entry. Zero means that the origin has no entry. */
 export type Difference = readonly [origin: Origin, seq: number];
 
 /**
- * A peer's vector has at most this many entries, a megabyte in full. In a year ten nodes that are
- * started every day make 3650.
+ * The most entries in a peer's vector, about a megabyte in full. Ten nodes that restart daily add
+ * 3,650 a year.
  */
 export const MAX_ORIGINS = 16_384;
 
-/** A vector is written and read once, however often it is said: in an idle cluster, always. */
+/** Caches both directions of the encoding, because an idle cluster resends the same vector. */
 const WRITTEN = new WeakMap<VersionVector, readonly Json[]>();
 const READ = new WeakMap<object, VersionVector>();
 
 /**
- * No origin makes so many events between two exchanges. Of whoever speaks of more, so many are
- * believed: the numbers that lies use up would be missing some day.
+ * No origin writes this much between two syncs. Larger claims are capped, so that a Byzantine peer
+ * cannot use up an origin's sequence numbers.
  */
 export const MAX_SEQ_JUMP: number = 2 ** 28;
 
 const ORIGIN = /^[A-Za-z0-9_-]{1,64}\.[A-Za-z0-9_-]{1,32}$/;
 
-/** True when the vector has seen the event. */
+/** True if the vector has seen this write. */
 export function covers(vector: VersionVector, dot: Dot): boolean {
   return dot.seq <= (vector.get(dot.origin) ?? 0);
 }
 
-/** True when `above` has seen everything that `below` has. */
+/** True if `above` has seen everything that `below` has. */
 export function coversAll(above: VersionVector, below: VersionVector): boolean {
   if (above === below) return true;
   const places = differingOrigins(above, below);
@@ -49,8 +49,8 @@ export function coversAll(above: VersionVector, below: VersionVector): boolean {
 }
 
 /**
- * The least vector that covers both, leaving out what `b` says of `but`; `a` itself when it covers
- * `b` already.
+ * The least vector that covers both, ignoring `b`'s entry for `but`. Returns `a` itself if it
+ * already covers `b`.
  */
 export function joinVectors(a: VersionVector, b: VersionVector, but?: Origin): VersionVector {
   if (coversAll(a, b)) return a;
@@ -60,7 +60,7 @@ export function joinVectors(a: VersionVector, b: VersionVector, but?: Origin): V
   );
 }
 
-/** The vector without what no node that has seen `seen` can believe. */
+/** Caps each entry of `vector` at `MAX_SEQ_JUMP` beyond `seen`. */
 export function plausible(vector: VersionVector, seen: VersionVector): VersionVector {
   if (coversAll(seen, vector)) return vector;
   const most = (origin: Origin): number => (seen.get(origin) ?? 0) + MAX_SEQ_JUMP;
@@ -79,17 +79,17 @@ export function meetVectors(a: VersionVector, b: VersionVector): VersionVector {
   return new Map(common.filter(([, seq]) => seq > 0));
 }
 
-/** The vector with one more event seen. */
+/** The vector, advanced to cover this dot. */
 export function withDot(vector: VersionVector, dot: Dot): VersionVector {
   return covers(vector, dot) ? vector : amended(vector, [[dot.origin, dot.seq]]);
 }
 
-/** The entries of `vector` that reach beyond `seen`. */
+/** The entries of `vector` that are ahead of `seen`. */
 export function beyond(vector: VersionVector, seen: VersionVector): VersionVector {
   return new Map(gains(vector, seen));
 }
 
-/** True when `vector` has events of this node, of any of its processes, that `seen` has not. */
+/** True if `vector` has writes of any incarnation of `node` that `seen` lacks. */
 export function hasNewsOf(node: string, vector: VersionVector, seen: VersionVector): boolean {
   return gains(vector, seen).some(([origin]) => origin.startsWith(`${node}.`));
 }
@@ -106,7 +106,6 @@ export function sameVector(a: VersionVector, b: VersionVector): boolean {
   return coversAll(a, b) && coversAll(b, a);
 }
 
-/** How two vectors relate. */
 export function compareVectors(
   a: VersionVector,
   b: VersionVector,
@@ -118,8 +117,8 @@ export function compareVectors(
 }
 
 /**
- * Where `vector` differs from `base`, sorted by origin; zero where it has no entry. Undefined when
- * there are more than `most` such places.
+ * The entries in which `vector` differs from `base`, sorted by origin, with zero for a missing one.
+ * Undefined if there are more than `most`.
  */
 export function differences(
   vector: VersionVector,
@@ -136,7 +135,7 @@ export function differences(
   return [...found].sort(([a], [b]) => compareText(a, b));
 }
 
-/** The vector that differs so from `base`. */
+/** The inverse of `differences`. */
 export function withDifferences(
   base: VersionVector,
   differences: readonly Difference[],
@@ -144,7 +143,7 @@ export function withDifferences(
   return amended(base, differences);
 }
 
-/** For the wire: `[[origin, seq], …]`, sorted by origin. */
+/** The wire form: `[[origin, seq], …]`, sorted by origin. */
 export function vectorToJson(vector: VersionVector): Json {
   let json = WRITTEN.get(vector);
   if (json === undefined) {
@@ -155,7 +154,7 @@ export function vectorToJson(vector: VersionVector): Json {
   return json;
 }
 
-/** The vector of exactly the form that `vectorToJson` makes, or undefined. */
+/** The inverse of `vectorToJson`; undefined for any other form. */
 export function vectorFromJson(json: unknown): VersionVector | undefined {
   if (!Array.isArray(json) || json.length > MAX_ORIGINS) return undefined;
   const known = READ.get(json);
@@ -170,7 +169,7 @@ function readVector(json: readonly unknown[]): VersionVector | undefined {
   return entries && new Map(entries);
 }
 
-/** The differences of exactly the form that `differences` makes, or undefined. */
+/** Parses the output of `differences`; undefined for any other form. */
 export function differencesFromJson(json: unknown): readonly Difference[] | undefined {
   return Array.isArray(json) && json.length <= MAX_ORIGINS ? readEntries(json, 0) : undefined;
 }
@@ -192,7 +191,7 @@ export function isOrigin(json: unknown): json is Origin {
   return typeof json === 'string' && ORIGIN.test(json);
 }
 
-/** True for a number that an event can have. */
+/** True for a valid sequence number. */
 export function isSeq(json: unknown): json is number {
   return Number.isSafeInteger(json) && (json as number) > 0;
 }
@@ -202,7 +201,7 @@ export function dotText(dot: Dot): string {
   return `${dot.origin}:${dot.seq}`;
 }
 
-/** The dot of a text that `dotText` made, or undefined. */
+/** The inverse of `dotText`; undefined if the text is malformed. */
 export function dotFromText(text: unknown): Dot | undefined {
   if (typeof text !== 'string') return undefined;
   const colon = text.indexOf(':');
