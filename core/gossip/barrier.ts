@@ -1,10 +1,10 @@
-// Catching up: a client may ask one node for what it has just made on another. So before a request is
-// refused for want of something, or a key is bound that might be bound elsewhere, all reachable
-// members are asked once, in a wave that serves every request which came before it began; then the
-// request runs again.
-// Invariant: at most one wave is under way, and two begin no closer than a pause: what strangers
-// send costs one wave a pause, however much it is. An ask that was under way when a wave began does
-// not count, for its answer may be older than what the client has seen.
+// Sync barriers. A client may ask one node for something that it has just created on another. So
+// before a request fails for a missing record, or binds a key that may be bound elsewhere, the node
+// syncs with all reachable members and runs the request again. One barrier serves all requests that
+// arrived before it began.
+// Invariant: at most one barrier runs at a time, with a minimum time between starts, which bounds
+// the load that clients can cause. A sync that was already in flight does not count, because its
+// response may be older than what the client has seen.
 
 import { LIMITS } from '../lib/limits.ts';
 import type { RecordKey } from '../crdt/record.ts';
@@ -12,32 +12,32 @@ import type { Coverage } from './contract.ts';
 
 interface Wave {
   readonly endMonoMs: number;
-  /** Peers still to answer; true: the ask that counts has been sent. */
+  /** Peers that have yet to respond; true once a request that counts has been sent. */
   readonly left: Map<string, boolean>;
-  /** Of whom it leaves out nobody; `partial` once a peer has not answered, and will not. */
+  /** The members that it covers; `partial` once a peer has failed to respond. */
   asked: Coverage | 'partial';
 }
 
-/** What came of a wave. */
+/** The result of a barrier. */
 export interface Ended {
-  /** What its requests wait for. */
+  /** The key that its requests wait on. */
   readonly key: RecordKey;
-  /** Who has answered, and has nothing more for us. */
+  /** The members that responded and had nothing more for us. */
   readonly asked: Coverage | 'partial';
-  /** Peers that kept it waiting to its end, but for those that did so the last time as well. */
+  /** Peers that timed out, except those that also timed out in the previous barrier. */
   readonly late: readonly string[];
 }
 
 export class Barrier {
   #wave: Wave | undefined;
-  /** The number of the wave under way, or of the last one. */
+  /** The number of the current or last barrier. */
   #number = 0;
   #isWanted = false;
   #nextMonoMs = Number.NEGATIVE_INFINITY;
-  /** Peers that kept the last wave waiting to its end. */
+  /** Peers that timed out in the last barrier. */
   #late: ReadonlySet<string> = new Set();
 
-  /** When a wave has to begin or end. */
+  /** When a barrier next has to start or time out. */
   get nextMonoMs(): number {
     if (this.#wave !== undefined) return this.#wave.endMonoMs;
     return this.#isWanted ? this.#nextMonoMs : Number.POSITIVE_INFINITY;
@@ -56,7 +56,7 @@ export class Barrier {
     return this.#wave === undefined && this.#isWanted && monoMs >= this.#nextMonoMs;
   }
 
-  /** A wave begins. `peers`, all of `circle`, are to answer; `called` are those asked just now. */
+  /** Starts a barrier that waits for `peers`. Those in `called` were just sent a request. */
   begin(
     monoMs: number,
     circle: Coverage,
@@ -71,8 +71,8 @@ export class Barrier {
   }
 
   /**
-   * A peer has answered; `isAll`: it has nothing more for us. False when the answer was to an ask
-   * from before the wave, so that the peer has to be asked again.
+   * Notes a peer's response; `isAll` means that it has nothing more for us. Returns false if the
+   * request predates the barrier, so that the peer needs another one.
    */
   answered(peer: string, isAll: boolean): boolean {
     const counts = this.#wave?.left.get(peer);
@@ -81,12 +81,12 @@ export class Barrier {
     return counts !== false;
   }
 
-  /** A peer will not answer. */
+  /** Notes that a peer will not respond. */
   failed(peer: string): void {
     if (this.#wave?.left.delete(peer)) this.#wave.asked = 'partial';
   }
 
-  /** Once after each wave what came of it. */
+  /** Returns the result of a barrier that has ended, once. */
   takeEnded(monoMs: number): Ended | undefined {
     if (this.#wave === undefined) return undefined;
     const { left, endMonoMs, asked } = this.#wave;
@@ -98,7 +98,7 @@ export class Barrier {
   }
 }
 
-/** Jobs wait for a wave as they wait for records; no record has this kind. */
+/** Tasks wait on a barrier as they wait on a record. No real record has this kind. */
 function keyOf(wave: number): RecordKey {
   return { kind: 'catch-up', id: String(wave) };
 }

@@ -1,12 +1,12 @@
-// First contacts: with which peers an exchange was completed in this process, and whether a node
-// knows enough to serve. A node whose database is new waits for one that is not: it would refuse
-// accounts that exist. Where nobody knows anything, all begin together.
-// Invariant: a node that has served before waits no longer than a while, whoever is there.
+// The initial sync: tracks which peers this process has fully synced with, and decides when the
+// node may serve. A node with a new database waits for an established peer, or it would reject
+// accounts that exist. If all nodes are new, they start together.
+// Invariant: a node that has served before waits for a bounded time, whichever peers are up.
 
 import type { Schema } from '../crdt/schema.ts';
 import type { Membership } from './membership.ts';
 
-/** Intervals that a node waits for somebody who knows more. */
+/** How many intervals a node waits for a peer that may know more. */
 const PATIENCE = 2;
 export class Bootstrap {
   readonly #patienceMs: number;
@@ -25,27 +25,24 @@ export class Bootstrap {
     this.#patienceMs = PATIENCE * intervalMs;
   }
 
-  /** When to look whether this node may serve by now. */
+  /** When to check again whether this node may serve. */
   get nextMonoMs(): number {
     return this.#nextMonoMs;
   }
 
-  /** It was looked; the next time is when patience ends, or when somebody else is met. */
+  /** Schedules the next check for the timeout. A first sync with a peer brings it forward. */
   looked(monoMs: number): void {
     const sinceMonoMs = this.#wasEstablished ? this.#startMonoMs : this.#firstMonoMs;
     const endMonoMs = (sinceMonoMs ?? Number.POSITIVE_INFINITY) + this.#patienceMs;
     this.#nextMonoMs = monoMs < endMonoMs ? endMonoMs : Number.POSITIVE_INFINITY;
   }
 
-  /**
-   * Records that came from peers since this process started. For a node with a new database that
-   * is all it knows.
-   */
+  /** Records received from peers since this process started: all of them, for a new database. */
   get counts(): { readonly [name: string]: number } {
     return this.#counts;
   }
 
-  /** What a node that does not know enough waits for. */
+  /** The reason to report while the node is not ready. */
   get waitsFor(): string {
     if (this.#met.size > 0) return 'waiting for the first sync with the remaining peers';
     return this.#wasEstablished
@@ -60,7 +57,7 @@ export class Bootstrap {
     }
   }
 
-  /** All that a peer had seen is here now. True for the first time in this process. */
+  /** Notes a complete sync with a peer. Returns true if it is the first in this process. */
   met(peer: string, isEstablished: boolean, monoMs: number): boolean {
     if (isEstablished) this.#knowsEnough = true;
     this.#firstMonoMs ??= monoMs;
@@ -70,14 +67,12 @@ export class Bootstrap {
     return true;
   }
 
-  /** These are the peers now. */
+  /** Forgets all other peers. */
   keep(peers: readonly string[]): void {
     for (const peer of this.#met) if (!peers.includes(peer)) this.#met.delete(peer);
   }
 
-  /**
-   * True when this node may serve; then it stays so. `isEstablished`: it has served before.
-   */
+  /** Whether this node may serve; once true, it stays true. `isEstablished`: it served before. */
   knowsEnough(
     isEstablished: boolean,
     membership: Pick<Membership, 'peers' | 'unidentified' | 'isPassive'>,
@@ -87,7 +82,7 @@ export class Bootstrap {
     const wasEstablished = (this.#wasEstablished ??= isEstablished);
     if (this.#knowsEnough) return true;
     const strangers = membership.unidentified.length;
-    // A node that was told of nobody calls nobody, so it would wait for ever.
+    // A passive node calls no peers, so it would wait forever.
     const peers = membership.isPassive ? [] : membership.peers;
     const hasNobody = peers.length + strangers === 0;
     const hasAll = strangers === 0 && peers.every((peer) => this.#met.has(peer));

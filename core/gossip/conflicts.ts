@@ -1,14 +1,14 @@
-// Peers that hold a certificate under another order, account or names than this node does: somebody
-// has told one of both a lie. Each keeps its own, so their digests differ for good.
-// Invariant: what differing digests lead to, and would not help, is done now and then and not at every
-// round. Never here: what is in dispute (core/object/genuine-certificate.ts).
+// Tracks peers that hold a certificate with a different order, account or names than ours, because
+// a Byzantine member misled one of us. Each keeps its version, so the digests differ permanently.
+// Invariant: a full sync cannot repair that, so it runs only occasionally, not in every round.
+// Never here: detecting a conflict (the `Validator` in contract.ts).
 
-/** Beyond these, peers are taken for ones without a dispute. */
+/** Further peers are treated as having no conflict. */
 const MAX_PEERS = 256;
 const PAUSE_MS = 3_600_000;
 
 export class Conflicts {
-  /** Peer → when it may be reconciled with again, monotonic ms. */
+  /** For each peer, the earliest time of the next full sync, monotonic ms. */
   readonly #notBefore = new Map<string, number>();
 
   note(peer: string, monoMs: number): void {
@@ -16,7 +16,7 @@ export class Conflicts {
     this.#notBefore.set(peer, monoMs + PAUSE_MS);
   }
 
-  /** Whether digests that differ are a reason to fetch everything from a peer. */
+  /** Whether a digest mismatch with this peer should start a full sync now. */
   mayReconcile(peer: string, monoMs: number): boolean {
     const notBefore = this.#notBefore.get(peer);
     if (notBefore === undefined) return true;

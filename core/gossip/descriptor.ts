@@ -1,6 +1,6 @@
-// How a node introduces itself to others: where it is and by which keys it is known.
-// Invariant: `node` is derived from the certificate's public key, so a descriptor names its keys.
-// Never here: how a descriptor is authenticated, and which descriptors are believed.
+// A node descriptor holds a node's URL and public keys. Nodes exchange them in the handshake.
+// Invariant: `node` is derived from the certificate's public key, which binds the ID to the keys.
+// Never here: how a descriptor is authenticated, or which ones are accepted.
 
 import { LIMITS } from '../lib/limits.ts';
 import { sameJson } from '../crdt/canonical.ts';
@@ -13,8 +13,8 @@ import { isJsonObject } from '../lib/json.ts';
 /** A node as its peers pin it. Plain data, stored in its `node` record. */
 export interface NodeDescriptor {
   /**
-   * The node's id: the first 20 bytes of SHA-256 over the DER SubjectPublicKeyInfo of its signing
-   * key, unpadded base64url (27 characters).
+   * The node ID: the first 20 bytes of SHA-256 over the DER SubjectPublicKeyInfo of its signing
+   * key, in unpadded base64url (27 characters).
    */
   readonly node: string;
   /** Base URL of its admin listener, without a trailing slash. */
@@ -22,11 +22,11 @@ export interface NodeDescriptor {
   /** ML-KEM-768 encapsulation key, unpadded base64url of 1184 bytes (FIPS 203). */
   readonly kem: string;
   /**
-   * DER of its self-signed ECDSA P-256 signing certificate, unpadded base64url. It names the URL,
-   * the hash of the KEM key and `madeMs`, so only the node itself can change any of them.
+   * Its self-signed ECDSA P-256 certificate, as DER in unpadded base64url. It contains the URL, the
+   * hash of the KEM key and `madeMs`, so only the node itself can change any of them.
    */
   readonly certificate: string;
-  /** When this was made, Unix ms in whole seconds. A later one of the same node replaces it. */
+  /** Creation time, Unix ms in whole seconds. A node's later descriptor replaces this one. */
   readonly madeMs: number;
 }
 
@@ -45,7 +45,7 @@ const NODE_ID = /^[A-Za-z0-9_-]{1,64}$/;
 const URL = /^https?:\/\/[\x21-\x7e]*[\x21-\x2e\x30-\x7e]$/;
 const BASE64URL = /^[A-Za-z0-9_-]+$/;
 
-/** The descriptor that a peer sent or a record holds; undefined when it is not one. */
+/** Parses a descriptor from a peer or a record; undefined if it is malformed. */
 export function readDescriptor(json: unknown): NodeDescriptor | undefined {
   if (!isJsonObject(json)) return undefined;
   const { node, url, kem, certificate, madeMs } = json;
@@ -61,7 +61,7 @@ export function descriptorIn(record: Draft | undefined): NodeDescriptor | undefi
   return readDescriptor(record && NODE.read(record, 'descriptor'));
 }
 
-/** The descriptor as a record holds it. */
+/** The stored form of a descriptor. */
 export function descriptorToJson({ node, url, kem, certificate, madeMs }: NodeDescriptor): Json {
   return { node, url, kem, certificate, madeMs };
 }
@@ -70,14 +70,13 @@ export function sameDescriptor(a: NodeDescriptor | undefined, b: NodeDescriptor)
   return a !== undefined && sameJson(descriptorToJson(a), descriptorToJson(b));
 }
 
-/** True when both speak of the same keys. */
 export function sameKeys(a: NodeDescriptor, b: NodeDescriptor): boolean {
   return a.kem === b.kem && a.certificate === b.certificate;
 }
 
 /**
- * The bytes by which a node's nonces name it: the first 8 of its id. Ids that are not 20 bytes in
- * base64url, as tests use them, count as text.
+ * The bytes that identify a node in its nonces: the first 8 of its ID. An ID that is not 20 bytes
+ * in base64url, as in tests, is read as text.
  */
 export function issuerOf(node: string): Uint8Array {
   const bytes = fromBase64Url(node);

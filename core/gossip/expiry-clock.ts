@@ -1,8 +1,7 @@
-// The clock that removing goes by. What was removed by a wrong clock would be lost, so the moment
-// taken is the earliest that the wall clock has shown for some time of monotonic running, and that
-// all nodes agree on.
-// Invariant: a clock that is ahead for less than the caution removes nothing that a right one
-// keeps, and one clock that is right keeps all others from removing what it keeps.
+// The clock for expiry and tombstone GC. Records removed by a wrong clock would be lost, so it uses
+// the earliest wall time within a window of monotonic time, and then the minimum over all nodes.
+// Invariant: a clock that is ahead for less than that window removes nothing early, and one correct
+// clock keeps all other nodes from removing anything early.
 
 import type { Now } from '../lib/time.ts';
 
@@ -16,7 +15,7 @@ export class ExpiryClock {
     this.#startMonoMs = startMonoMs;
   }
 
-  /** Takes a reading. Returns the moment to go by, or undefined while it is too early to tell. */
+  /** Takes a sample. Returns the earliest time in the window; undefined until one has passed. */
   read(now: Now): number | undefined {
     const sinceMonoMs = now.monoMs - this.#cautionMs;
     this.#samples = [...this.#samples.filter(({ monoMs }) => monoMs >= sinceMonoMs), now];
@@ -25,30 +24,30 @@ export class ExpiryClock {
   }
 }
 
-/** What a peer has said of its own clock. */
+/** A peer's last reported expiry clock. */
 interface Vote {
   readonly clockMs: number;
   readonly monoMs: number;
 }
 
-/** What the clocks of the cluster have in common: nothing goes before all say that its time is over. */
+/** Combines the expiry clocks of a cluster, so that nothing is removed until all of them agree. */
 export class ClockVotes {
   readonly #patienceMs: number;
   readonly #votes = new Map<string, Vote>();
   #startMonoMs: number | undefined;
 
-  /** `patienceMs`: a peer that has been silent for this long is not waited for. */
+  /** `patienceMs`: a peer that has not been heard from for this long is ignored. */
   constructor(patienceMs: number) {
     this.#patienceMs = patienceMs;
   }
 
-  /** A peer has said what its clock has shown for some time, Unix ms; 0: it cannot tell. */
+  /** Notes a peer's expiry clock, Unix ms; 0 if it has none yet. */
   hear(peer: string, clockMs: number, monoMs: number): void {
     this.#startMonoMs ??= monoMs;
     this.#votes.set(peer, { clockMs, monoMs });
   }
 
-  /** The moment that all agree has passed; undefined while somebody has still to be heard. */
+  /** A time that has passed on all clocks; undefined while a peer has yet to report one. */
   agreedMs(ownMs: number, peers: readonly string[], monoMs: number): number | undefined {
     const startMonoMs = (this.#startMonoMs ??= monoMs);
     for (const peer of this.#votes.keys()) if (!peers.includes(peer)) this.#votes.delete(peer);

@@ -1,14 +1,13 @@
-// Under which name a node numbers its events: a new one for each process, and whenever it has
-// forgotten some of them. Invariant: no name is used twice, whatever was restored or copied.
+// Picks a node's origin: a new one for each process, and whenever it has lost its own writes.
+// Invariant: no origin is used twice, even if a database is restored or copied.
 
 import { LIMITS } from '../lib/limits.ts';
 import { nodeOf } from '../crdt/record.ts';
 import type { ReplicaState } from '../crdt/replica.ts';
 
 /**
- * The same node under a new name; its old events become those of a stranger. The name comes from
- * the process and not from a count: a backup that is restored twice would count to the same.
- * `node`: its id, when that may have changed.
+ * A new origin for this node. It is derived from the process ID and not from a counter, because a
+ * backup that is restored twice would repeat the count. Pass `node` if its ID may have changed.
  */
 export function nextIncarnation({ origin, seen, boot }: ReplicaState, node?: string): string {
   const name = `${node ?? nodeOf(origin)}.${boot}`;
@@ -18,9 +17,9 @@ export function nextIncarnation({ origin, seen, boot }: ReplicaState, node?: str
 }
 
 /**
- * Whether this process takes another name. Each process has one of its own, so it is told of events
- * that it has forgotten when its memory was put back with its machine, or by a peer that lies. Names
- * stay in all vectors; once many were taken, it is a lie, and to skip numbers is enough.
+ * Whether this process may take another origin. It can lack its own writes only if a VM snapshot
+ * was restored or a peer is Byzantine. Origins stay in every vector, so after many of them we
+ * assume the latter, and only skip sequence numbers.
  */
 export function mayReincarnate({ origin, seen, boot }: ReplicaState): boolean {
   const name = `${nodeOf(origin)}.${boot}`;

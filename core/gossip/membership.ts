@@ -1,8 +1,8 @@
-// Who belongs to the cluster, as this node knows it: the members by their `node` records, the
-// configured URLs and who answers there.
-// Invariant: all of it follows from the records, the configuration and the introductions since the
-// start; what was removed never comes back.
-// Never here: writing records (introduction.ts), keys and how they are verified.
+// This node's view of the cluster: the members from their `node` records, and which node answers at
+// each configured URL.
+// Invariant: all of it is derived from the records, the configuration and the handshakes since the
+// start, and a removed node never comes back.
+// Never here: writing records (handshake.ts), or verifying keys.
 
 import type { GossipEffect } from './contract.ts';
 import { LIMITS } from '../lib/limits.ts';
@@ -20,24 +20,23 @@ import { RemovalNotices } from './removal-notices.ts';
 import { Rounds } from './rounds.ts';
 
 export interface MembershipOptions {
-  /** This node as it introduces itself. */
   readonly self: NodeDescriptor;
-  /** URLs of peers, as configured. */
+  /** The configured peer URLs. */
   readonly peers: readonly string[];
   readonly intervalMs: number;
-  /** Whether a descriptor's id is that of its certificate's key; absent: the shell has checked. */
+  /** Whether a descriptor's ID matches its certificate. Absent if the host checks that. */
   readonly isGenuine?: (descriptor: NodeDescriptor) => boolean;
 }
 
-/** Who answers at a configured URL. */
+/** What is known about a configured URL. */
 interface Contact {
-  /** The node that introduced itself there; the own id when it is this node. */
+  /** The node that sent a handshake for this URL, which may be this node itself. */
   readonly node: string | undefined;
-  /** The node that answered there when it was last called: nobody else can claim that. */
+  /** The node that answered our last call there. Unlike `node`, no caller can claim this. */
   readonly found?: string | undefined;
-  /** The node that was there before it stopped answering. */
+  /** The node that was there before the URL stopped answering. */
   readonly formerly?: string | undefined;
-  /** Attempts to introduce ourselves that failed since the last one that did not. */
+  /** Consecutive failed handshakes. */
   readonly failures: number;
 }
 
@@ -52,13 +51,13 @@ export type MembershipView = Pick<
 
 export class Membership {
   #self: NodeDescriptor;
-  /** When to introduce ourselves at which configured URL. */
+  /** Schedules handshakes with configured URLs. */
   readonly handshakes: Rounds;
   readonly removalNotices: RemovalNotices = new RemovalNotices();
   readonly #isGenuine: (descriptor: NodeDescriptor) => boolean;
   #contacts: Map<string, Contact>;
   readonly #members = new Map<string, NodeDescriptor>();
-  /** By the bytes in their nonces, in hexadecimal. */
+  /** Node IDs by the issuer bytes in their nonces, in hexadecimal. */
   readonly #issuers = new Map<string, string>();
   readonly #removed = new Set<string>();
   #refusals = new Map<string, string>();
@@ -69,7 +68,7 @@ export class Membership {
   #isFull = false;
   #isMisrepresented = false;
 
-  /** `seed`: any 32 bits, so that nodes do not march in step. */
+  /** `seed` is any 32 bits, so that nodes do not run in lockstep. */
   constructor(options: MembershipOptions, seed: number) {
     this.#self = options.self;
     this.#isGenuine = options.isGenuine ?? (() => true);
@@ -78,22 +77,21 @@ export class Membership {
     this.handshakes = new Rounds({ peers, intervalMs, fanOut: 0 }, seed);
   }
 
-  /** This node as it introduces itself. */
   get self(): NodeDescriptor {
     return this.#self;
   }
 
-  /** This node was removed from its cluster. */
+  /** This node was removed from the cluster. */
   get isRemoved(): boolean {
     return this.#isRemoved;
   }
 
-  /** All members that the database knows are known. */
+  /** All `node` records have been read from the database. */
   get isLoaded(): boolean {
     return this.#isLoaded;
   }
 
-  /** Other nodes whose messages are taken, by id. */
+  /** The other nodes whose messages are accepted, by ID. */
   get members(): ReadonlyMap<string, NodeDescriptor> {
     return this.#members;
   }
@@ -102,15 +100,15 @@ export class Membership {
     return this.#removed;
   }
 
-  /** Configured URLs at which nobody has introduced himself. */
+  /** Configured URLs that have no completed handshake. */
   get unidentified(): readonly string[] {
     return [...this.#contacts].filter(([, { node }]) => node === undefined).map(([url]) => url);
   }
 
   /**
-   * The members without those in whose place another one was found: a node that lost its database
-   * comes back at its URL as a new one, and nobody will hear of the old one again. Should it turn up
-   * elsewhere, it says so, and counts as before.
+   * The members, except those whose URL now belongs to another node. A node that lost its database
+   * returns at the same URL with a new ID, and the old ID is never heard from again. If it does
+   * turn up elsewhere, it announces its new URL and counts again.
    */
   get present(): readonly NodeDescriptor[] {
     return [...this.#members.values()].filter(({ node, url }) => {
@@ -124,12 +122,12 @@ export class Membership {
     return this.#isRemoved ? [] : this.present.map(({ node }) => node);
   }
 
-  /** No peers are configured: this node answers those that call it, and calls nobody. */
+  /** No peers are configured, so this node answers calls but starts no rounds. */
   get isPassive(): boolean {
     return this.#contacts.size === 0;
   }
 
-  /** Where to call a member: the configured URL that it answers at, else the one it names. */
+  /** A member's URL: the configured one that it answers at, or else the one in its descriptor. */
   urlOf(node: string): string {
     for (const [url, contact] of this.#contacts) {
       if ((contact.node ?? contact.formerly) === node) return url;
@@ -137,12 +135,12 @@ export class Membership {
     return this.#members.get(node)?.url ?? '';
   }
 
-  /** The member whose nonces begin with these bytes, in hexadecimal. */
+  /** The member whose nonces start with these bytes, in hexadecimal. */
   withIssuer(issuer: string): string | undefined {
     return this.#issuers.get(issuer);
   }
 
-  /** True when there is room for this node. */
+  /** Whether this node is a member already, or fits within the member limit. */
   hasRoomFor(node: string): boolean {
     if (this.#members.has(node) || this.#members.size < LIMITS.members) return true;
     if (!this.#isFull) this.#log('error', 'too many nodes; ignoring the rest', { node });
@@ -154,13 +152,13 @@ export class Membership {
     return this.#isGenuine(descriptor);
   }
 
-  /** This node goes by other keys from now on. */
+  /** Switches to a descriptor with new keys. */
   renew(self: NodeDescriptor): void {
     assert(self.node === this.#self.node, 'a node keeps its id');
     this.#self = self;
   }
 
-  /** Takes in a `node` record as it is now. */
+  /** Applies the current version of a `node` record. */
   observe(record: Record): void {
     const { id, fields } = record;
     const descriptor = descriptorIn(record);
@@ -172,13 +170,13 @@ export class Membership {
     else if (id !== this.self.node) this.#observeMember(id, descriptor);
   }
 
-  /** All `node` records have been observed. */
+  /** Notes that all `node` records have been observed. */
   markLoaded(): void {
     this.#isLoaded = true;
     this.#isChanged = true;
   }
 
-  /** Somebody introduced himself at a configured URL, or (null) by calling us from his own. */
+  /** Notes a handshake at a configured URL, or (null) one in which the peer called us. */
   met(url: string | null, descriptor: NodeDescriptor): void {
     const at = url ?? descriptor.url;
     const contact = this.#contacts.get(at);
@@ -187,28 +185,28 @@ export class Membership {
     const known = contact.node ?? contact.formerly;
     const isClaim = url === null && known !== undefined && known !== node;
     const found = url !== null || contact.found === node ? node : undefined;
-    // Who claims the place of another one is looked for there.
+    // If a caller claims another node's URL, verify that with a handshake of our own.
     const next = isClaim ? STRANGER : { node, found, failures: 0 };
     if (next.found !== contact.found) this.#isChanged = true;
     this.#setContact(at, next);
   }
 
-  /** Nobody we may talk to answered at a configured URL. */
+  /** Notes that a handshake at a configured URL failed or was rejected. */
   missed(url: string, reason: string, monoMs: number): void {
     this.handshakes.failed(url, monoMs);
     const contact = this.#contacts.get(url);
-    // Of a peer that was there before it is known that it does not answer.
+    // A peer that answered here before is already known to be unreachable.
     if (contact === undefined || (contact.node ?? contact.formerly) !== undefined) return;
     const failures = contact.failures + 1;
     this.#setContact(url, { ...contact, failures });
     const fields = { peer: url, reason: reason.slice(0, LIMITS.nodeUrlLength) };
-    // A node that is started a little later is found by then; if it is not, somebody should look.
+    // A peer that starts a little later is found before the warning, so that needs attention.
     const isNews = failures === 1 || failures === LIMITS.handshakesBeforeWarning;
     const level = failures === 1 ? 'info' : 'warn';
     if (isNews) this.#log(level, 'no KEM key for peer, skipping', fields);
   }
 
-  /** A member does not answer at its configured URL: another may have taken its place. */
+  /** A member does not answer at its configured URL, so check whether another node is there. */
   doubt(node: string): void {
     for (const [url, contact] of this.#contacts) {
       if (contact.node !== node) continue;
@@ -216,30 +214,30 @@ export class Membership {
     }
   }
 
-  /** The configured URLs have changed. */
+  /** Replaces the configured URLs. */
   configure(urls: readonly string[]): void {
     this.#contacts = new Map(urls.map((url) => [url, this.#contacts.get(url) ?? STRANGER]));
     this.#planIntroductions();
   }
 
-  /** True once after somebody else has written other keys into this node's own record. */
+  /** Returns true once after a peer has written different keys into this node's own record. */
   takeMisrepresentation(): boolean {
     const was = this.#isMisrepresented;
     this.#isMisrepresented = false;
     return was;
   }
 
-  /** Tells a removed node that it is one, where it was found. Until then the shell may talk to it. */
+  /** Queues a removal notice. The host may talk to the removed node until it has been sent. */
   bidFarewell(descriptor: NodeDescriptor, url: string): void {
     if (this.removalNotices.bid(descriptor, url)) this.#isChanged = true;
   }
 
-  /** A call to a node has ended; if it was removed, that was the last one. */
+  /** Notes that a call has ended. For a removed node, it was the last one. */
   left(node: string): void {
     if (this.removalNotices.end(node)) this.#isChanged = true;
   }
 
-  /** True when this refusal of an introduction has not just been said already. */
+  /** True unless this handshake rejection was the last one logged for that peer. */
   isNewRefusal(who: string, reason: string): boolean {
     if (this.#refusals.get(who) === reason) return false;
     if (this.#refusals.size >= LIMITS.members) this.#refusals.clear();
@@ -247,7 +245,7 @@ export class Membership {
     return true;
   }
 
-  /** What has to be said since the last time: changes of the members, and lines for the log. */
+  /** Returns the membership changes and log lines since the last call. */
   takeNews(): readonly GossipEffect[] {
     if (!this.#isLoaded) return [];
     const news = this.#news;
@@ -285,16 +283,16 @@ export class Membership {
     if (descriptor === undefined || descriptor.node !== id || this.#removed.has(id)) return;
     const known = this.#members.get(id);
     if (sameDescriptor(known, descriptor) || !this.isGenuine(descriptor)) return;
-    // Somebody repeats what the node said before it had another key.
+    // Ignore a replayed descriptor from before a key rotation.
     if (known !== undefined && known.madeMs > descriptor.madeMs) return;
     if (!this.hasRoomFor(id)) return;
     if (known !== undefined && known.kem !== descriptor.kem) {
       this.#log('info', 'peer rotated its KEM key', { peer: id });
     }
     this.#members.set(id, descriptor);
-    // It may be at a configured URL where nobody was found, whatever it calls itself.
+    // The new member may be at an unidentified URL, whatever its descriptor says.
     if (known === undefined) this.handshakes.lookAgain();
-    // Ids that begin alike are forged: the nonces stay those of the node that was here first.
+    // IDs with the same prefix are forged, so the nonces stay with the node that came first.
     const issuer = toHex(issuerOf(id));
     if (!this.#issuers.has(issuer)) this.#issuers.set(issuer, id);
     this.#isChanged = true;

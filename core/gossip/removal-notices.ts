@@ -1,14 +1,14 @@
-// Last calls to nodes that were removed. A removed node is told so, with its own record, or it would
-// go on serving clients alone: nobody takes its messages any more, and it would never hear why.
-// Invariant: one call at a time for each; nothing that a removed node says is taken in.
+// Removal notices. A removed node is sent its own `node` record. Otherwise it would keep serving
+// clients on its own, because its peers reject its messages and it would never learn why.
+// Invariant: each node has at most one notice in flight, and nothing that it sends is merged.
 
 import { LIMITS } from '../lib/limits.ts';
 import type { NodeDescriptor } from './descriptor.ts';
 
-/** A removed node that is told so. */
+/** The recipient of a removal notice. */
 export interface Leaving {
   readonly descriptor: NodeDescriptor;
-  /** Where it was found: it need not be where it says that it is. */
+  /** Where it was found, which may differ from the URL in its descriptor. */
   readonly url: string;
 }
 
@@ -16,7 +16,7 @@ export class RemovalNotices {
   readonly #open = new Map<string, Leaving>();
   #due: Leaving[] = [];
 
-  /** Nodes that may still be talked to. */
+  /** The removed nodes that the host may still talk to. */
   get descriptors(): readonly NodeDescriptor[] {
     return [...this.#open.values()].map(({ descriptor }) => descriptor);
   }
@@ -25,7 +25,7 @@ export class RemovalNotices {
     return this.#open.has(node);
   }
 
-  /** False when a call to it is under way, or too many are. */
+  /** Queues a notice. Returns false if this node already has one, or too many are in flight. */
   bid(descriptor: NodeDescriptor, url: string): boolean {
     if (this.has(descriptor.node) || this.#open.size >= LIMITS.members) return false;
     const leaving = { descriptor, url };
@@ -34,14 +34,14 @@ export class RemovalNotices {
     return true;
   }
 
-  /** The nodes to be called now. */
+  /** Returns the notices to send now. */
   takeDue(): readonly Leaving[] {
     const due = this.#due;
     if (due.length > 0) this.#due = [];
     return due;
   }
 
-  /** The call has ended, however; false when there was none. */
+  /** Ends a notice, whether or not it arrived. Returns false if there was none. */
   end(node: string): boolean {
     return this.#open.delete(node);
   }

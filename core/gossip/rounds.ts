@@ -1,9 +1,8 @@
-// When a node asks which peers: a round every interval with jitter, `fanOut` peers in shuffled
-// rotation; soon after a write those that seem to lack something. Who does not answer may only be
-// starting: it is asked again soon, then after longer and longer pauses, and at once when it is heard.
-// Also what each peer was last heard to have seen.
-// Invariant: at most one ask per peer is under way, and no peer is left out for longer than a
-// rotation.
+// Decides when to sync with which peers. Every interval, with jitter, a round picks `fanOut` peers
+// in shuffled rotation. Soon after a write, the peers that seem to lack it follow. An unreachable
+// peer may just be starting, so it is retried with exponential back-off, and at once when it is
+// heard from. This also tracks the last known version vector of each peer.
+// Invariant: at most one request per peer is in flight, and every peer has a turn in each rotation.
 
 import { coversAll, type VersionVector } from '../crdt/version-vector.ts';
 import { assert } from '../lib/assert.ts';
@@ -15,44 +14,44 @@ export interface RoundOptions {
   readonly fanOut: number;
 }
 
-/** How long after a write peers are told of it: long enough to gather what comes together. */
+/** The delay between a write and its push, so that related writes share one. */
 export const DEBOUNCE_MS = 20;
-/** Under steady load they are told this often, which leaves time for all to have it within 300 ms. */
+/** The time between pushes under steady load. It lets a write reach all peers within 300 ms. */
 export const CALM_MS = 200;
 /**
- * A call carries records both ways, so of two busy nodes only one has to make it. The other waits so
- * long for the next one before it calls itself.
+ * A sync carries records both ways, so only one of two busy nodes has to call. The other waits this
+ * long for the next call before it makes its own.
  */
 export const AWAITED_MS: number = CALM_MS + 50;
-/** So many times they may be told ahead of that pace: the writes of one order are no load yet. */
+/** Pushes allowed ahead of that pace, so that the writes of one order do not count as load. */
 export const BURST = 4;
-/** For how long a peer that did not answer is left alone; each time that it fails again, twice as long. */
+/** The first back-off delay. It doubles with each failure. */
 const FIRST_PAUSE_MS = 250;
-/** Intervals of that at most. */
+/** The longest back-off delay, in intervals. */
 const MAX_BACK_OFF = 20;
 /**
- * An ask without answer or failure after this long is given up. The shell ends each one sooner: the
- * answer to an older ask would count for a later one.
+ * A request with no outcome after this long is abandoned. The host must time out sooner, or the
+ * response to an old request would count for a later one.
  */
 const PATIENCE_MS = 30_000;
-/** A peer is live for so many of the rounds in which it has its turn. */
+/** A peer counts as live for this many of its turns after it was last heard from. */
 const LIVE_TURNS = 4;
 
 interface Peer {
   readonly failures: number;
-  /** Its last answer could not be taken: what it asks makes that no better. */
+  /** Its last response was rejected, so a request from it does not end the back-off. */
   readonly isRefused: boolean;
-  /** When it is asked again because the last ask failed: not before, and no later. */
+  /** When the back-off ends and the failed request is retried. */
   readonly againMonoMs: number | undefined;
-  /** When the ask under way was sent; undefined when none is. */
+  /** When the request in flight was sent, if there is one. */
   readonly askedMonoMs: number | undefined;
-  /** Something was written while an ask was under way: ask again soon. */
+  /** A write happened while a request was in flight, so sync again soon. */
   readonly isBehind: boolean;
-  /** What it had seen when it was last heard; undefined before that, in this process. */
+  /** Its last known version vector; undefined until this process has received one. */
   readonly seen: VersionVector | undefined;
-  /** When it last answered or asked; undefined when it never did. */
+  /** When its last request or response arrived, if any. */
   readonly heardMonoMs: number | undefined;
-  /** When the first of the asks failed that it has not answered since. */
+  /** When its current run of failures began. */
   readonly goneMonoMs: number | undefined;
 }
 
@@ -74,13 +73,13 @@ export class Rounds {
   #random: number;
   #nextMonoMs = 0;
   #hurriedMonoMs = Number.POSITIVE_INFINITY;
-  /** When the next telling would be due, had all before it kept the pace. */
+  /** When the next push would be due if all earlier ones had kept the steady pace. */
   #pacedMonoMs = 0;
-  /** Until when the next call of each peer is waited for, and whose is waited for with news. */
+  /** The deadline for each peer's next call, and the peers for whose call we hold back a push. */
   readonly #callsMonoMs = new Map<string, number>();
   readonly #awaited = new Set<string>();
 
-  /** `seed`: any 32 bits, so that nodes do not march in step. */
+  /** `seed` is any 32 bits, so that nodes do not run in lockstep. */
   constructor(options: RoundOptions, seed: number) {
     assert(options.intervalMs > 0, 'rounds have an interval');
     this.#options = options;
@@ -103,14 +102,14 @@ export class Rounds {
     return [...this.#peers.keys()];
   }
 
-  /** What a peer was last heard to have seen; undefined when that is not known. */
+  /** A peer's last known version vector. */
   seenBy(name: string): VersionVector | undefined {
     return this.#peers.get(name)?.seen;
   }
 
   /**
-   * A peer has asked or answered. If it did not answer before, it is there now, and asked at once;
-   * `seen`: what it has seen, if it said so.
+   * Notes a request or response from a peer, and its vector if that was included. An unreachable
+   * peer is retried at once, unless its last response was rejected.
    */
   heard(name: string, monoMs: number, seen: VersionVector | undefined): void {
     const peer = this.#peers.get(name);
@@ -123,8 +122,8 @@ export class Rounds {
   }
 
   /**
-   * Something has come from a peer, good or bad: it is there. Whose answer was refused is left alone
-   * for longer each time all the same.
+   * Notes any message from a peer, valid or not. A peer whose response was rejected keeps its
+   * growing back-off.
    */
   arrived(name: string, monoMs: number): void {
     const peer = this.#peers.get(name);
@@ -132,19 +131,19 @@ export class Rounds {
     else this.heard(name, monoMs, undefined);
   }
 
-  /** A peer has called, and was answered with what it lacked. */
+  /** Notes that a peer called us, and was sent what it lacked. */
   called(name: string, monoMs: number): void {
     if (this.#peers.has(name)) this.#callsMonoMs.set(name, monoMs + AWAITED_MS);
   }
 
-  /** Something is new: who did not answer may be there by now, and is asked at once. */
+  /** Retries all unreachable peers at once, because something suggests that they are back. */
   lookAgain(): void {
     for (const [name, peer] of this.#peers) {
       this.#peers.set(name, { ...peer, failures: 0, againMonoMs: peer.againMonoMs && 0 });
     }
   }
 
-  /** The peers heard of lately. */
+  /** The peers that were heard from recently. */
   live(monoMs: number): readonly string[] {
     const { intervalMs, fanOut } = this.#options;
     const turns = fanOut === 0 ? 1 : Math.ceil(this.#peers.size / fanOut);
@@ -155,10 +154,7 @@ export class Rounds {
     return [...this.#peers].filter(([, peer]) => isLive(peer)).map(([name]) => name);
   }
 
-  /**
-   * From now on these are the peers; those that stay keep what is known of them. For new ones a round
-   * begins at once.
-   */
+  /** Replaces the set of peers, keeping the state of those that stay. A new one starts a round. */
   keep(names: readonly string[]): void {
     const wanted = new Set(names);
     if (names.some((name) => !this.#peers.has(name))) this.#nextMonoMs = 0;
@@ -169,22 +165,22 @@ export class Rounds {
     this.#rotation = this.#rotation.filter((name) => wanted.has(name));
   }
 
-  /** True for a peer whose last ask did not fail, or that has been heard since. */
+  /** True if the last request to a peer did not fail, or it has been heard from since. */
   isReachable(name: string): boolean {
     return this.#peers.get(name)?.failures === 0;
   }
 
-  /** For how long a peer that is not reachable has not answered. */
+  /** How long an unreachable peer has been failing. */
   goneMs(name: string, monoMs: number): number {
     return monoMs - this.#peers.get(name)!.goneMonoMs!;
   }
 
-  /** Whether some peers have their turn, whatever there is to say. */
+  /** Whether a regular round is due. */
   isRoundDue(monoMs: number): boolean {
     return monoMs >= this.#nextMonoMs && this.#peers.size > 0;
   }
 
-  /** The peers to ask now. `vector`: what this node has seen. */
+  /** The peers to sync with now. `vector` is this node's version vector. */
   due(monoMs: number, vector: VersionVector): readonly string[] {
     const again = [...this.#peers].flatMap(([name, { againMonoMs = Number.POSITIVE_INFINITY }]) => {
       return monoMs >= againMonoMs && this.ask(name, monoMs) ? [name] : [];
@@ -192,7 +188,7 @@ export class Rounds {
     return [...again, ...this.#inTurn(monoMs, vector), ...this.#overdue(monoMs, vector)];
   }
 
-  /** Those whose call was waited for in vain. */
+  /** The peers whose expected call did not come. */
   #overdue(monoMs: number, vector: VersionVector): readonly string[] {
     return [...this.#awaited].filter((name) => {
       if (monoMs < this.#callsMonoMs.get(name)!) return false;
@@ -201,7 +197,7 @@ export class Rounds {
     });
   }
 
-  /** Those of a round that is due, or those to be told of a write. */
+  /** The peers of a round that is due, or else those that lack a write. */
   #inTurn(monoMs: number, vector: VersionVector): readonly string[] {
     const { intervalMs, fanOut } = this.#options;
     const count = fanOut === 0 ? this.#peers.size : Math.min(fanOut, this.#peers.size);
@@ -215,7 +211,7 @@ export class Rounds {
     return behind.slice(0, count).filter((name) => this.#askOrRemember(name, monoMs));
   }
 
-  /** Marks an ask as under way; false when one is already, or the peer is being left alone. */
+  /** Marks a request as in flight. Returns false if one already is, or during a back-off. */
   ask(name: string, monoMs: number): boolean {
     const peer = this.#peers.get(name);
     if (peer === undefined) return false;
@@ -226,19 +222,19 @@ export class Rounds {
     return true;
   }
 
-  /** The ask was answered. */
+  /** Notes the response to the request in flight. */
   answered(name: string, monoMs: number): void {
     const peer = this.#peers.get(name);
     if (peer === undefined) return;
     this.#peers.set(name, { ...FRESH, seen: peer.seen, heardMonoMs: monoMs });
     if (!peer.isBehind) return;
-    // It was to be told while this ask was under way, and has waited for long enough.
+    // Its push was due while this request was in flight, so it does not wait for the pace.
     this.#hurriedMonoMs = Math.min(this.#hurriedMonoMs, monoMs + DEBOUNCE_MS);
   }
 
   /**
-   * The ask failed; the peer is left alone for a while, or until it is heard. Whose answer is refused
-   * is left alone for longer, and even then: two that refuse each other would ask without a pause.
+   * Notes a failed request, and backs off until the peer is heard from. After a rejected response
+   * the back-off is longer and never cut short, or two nodes that reject each other would spin.
    */
   failed(name: string, monoMs: number, isRefused: boolean = false): void {
     const peer = this.#peers.get(name);
@@ -253,16 +249,16 @@ export class Rounds {
     this.#peers.set(name, { ...FRESH, failures, isRefused, againMonoMs, ...known });
   }
 
-  /** Something was written here: peers should hear of it soon. */
+  /** Schedules a push after a local write. */
   hurry(monoMs: number): void {
     const soonMonoMs = Math.max(monoMs + DEBOUNCE_MS, this.#pacedMonoMs - BURST * CALM_MS);
     this.#hurriedMonoMs = Math.min(this.#hurriedMonoMs, soonMonoMs);
   }
 
-  /** Who is to be told of what was written. */
+  /** The peers to push to now. */
   #behind(monoMs: number, vector: VersionVector): readonly string[] {
     this.#hurriedMonoMs = Number.POSITIVE_INFINITY;
-    // One that was made up for after a slow answer puts off the next by no more than any other.
+    // A push that makes up for a slow response delays the next one no more than any other does.
     const latestMonoMs = monoMs + BURST * CALM_MS;
     this.#pacedMonoMs = Math.min(Math.max(this.#pacedMonoMs, monoMs), latestMonoMs) + CALM_MS;
     const isSteady = this.#pacedMonoMs > latestMonoMs + CALM_MS / 2;
@@ -287,7 +283,7 @@ export class Rounds {
     return false;
   }
 
-  /** The next peers of the rotation, which is shuffled anew whenever it runs out. */
+  /** The next peers of the rotation, which is reshuffled whenever it runs out. */
   #take(count: number): readonly string[] {
     const taken: string[] = [];
     while (taken.length < count) {
@@ -308,7 +304,7 @@ export class Rounds {
     return names;
   }
 
-  /** An integer below `bound` (mulberry32). */
+  /** A pseudorandom integer below `bound` (mulberry32). */
   #draw(bound: number): number {
     this.#random = (this.#random + 0x6d2b79f5) >>> 0;
     let mixed = Math.imul(this.#random ^ (this.#random >>> 15), this.#random | 1);

@@ -1,10 +1,9 @@
-// How two nodes say version vectors to each other: as the differences from one that both remember,
-// so that a message does not grow with every incarnation that ever wrote. A vector of more than a
-// few entries that is said in full is remembered by both under its name, a hash of all of it. Whoever
-// meets a name that it does not know has forgotten it, with its process or for want of room; then
-// both forget, and say it in full.
-// Invariant: a name stands for one vector on every node and for ever, so what is understood is what
-// was meant; memory only decides how long a message is.
+// Delta encoding of version vectors. A vector gains an entry with every restart in the cluster, so
+// peers send a diff against a base vector that both have cached, identified by its hash (its
+// "name"). Small vectors are sent whole. If the receiver lacks the base, because it restarted or
+// evicted it, both sides clear their caches and resend whole vectors.
+// Invariant: a name identifies the same vector on every node, forever. So the caches affect only
+// the size of a message, never its meaning.
 
 import { LIMITS } from '../lib/limits.ts';
 import type { VectorDecoder, VectorEncoder } from '../crdt/delta.ts';
@@ -23,23 +22,23 @@ import type { Json } from '../lib/json.ts';
 
 type Sha256 = (text: string) => Uint8Array;
 
-/** Vectors of at most so many entries are as short in full. */
+/** A vector with at most this many entries is no longer than a diff, so it is sent whole. */
 const FEW = 4;
-/** What differs in more places from what is remembered is remembered itself. */
+/** A vector whose diff has more entries than this becomes a base itself. */
 const MANY = 16;
-/** What differs in more places is said in full, unless it has far more entries. */
+/** With a larger diff the vector is sent whole, unless it has far more entries than that. */
 const TOO_MANY = 64;
-/** Vectors remembered of one peer: two each way, and a change of both. */
+/** Cached vectors per peer: two in each direction, and a successor for each. */
 const REMEMBERED = 8;
 /**
- * Times in a row that a peer is told to say it in full, before it is left alone. After a restart
- * every exchange that is under way may ask for it once.
+ * Consecutive cache resets before we back off from a peer. After a restart, every exchange in
+ * flight may cause one.
  */
 export const PATIENCE = 32;
 const NAME_BYTES = 16;
 const NAME = /^[A-Za-z0-9_-]{22}$/;
 
-/** What is sent instead of an answer by whoever does not know a name. */
+/** The reply to a message with an unknown base. It asks the peer to resend whole vectors. */
 export const IN_FULL: Json = { say: 'in full' };
 
 export function wantsInFull(json: Json): boolean {
@@ -48,11 +47,11 @@ export function wantsInFull(json: Json): boolean {
 
 interface Known {
   readonly vector: VersionVector;
-  /** The peer has said it, or named it. */
+  /** The peer has sent this vector or its name, so it has it too. */
   readonly isShared: boolean;
 }
 
-/** What is found out once about a vector, however often it is said and heard. */
+/** Memoized names, diffs and decoded vectors. */
 const NAMES = new WeakMap<VersionVector, string>();
 const SAID = new WeakMap<VersionVector, WeakMap<VersionVector, But | undefined>>();
 const HEARD = new WeakMap<
@@ -63,7 +62,7 @@ const MEANT = new WeakMap<object, VersionVector>();
 
 type But = readonly Difference[];
 
-/** The name of a vector: 128 bits of SHA-256 over its form for the wire, base64url. */
+/** The name of a vector: 128 bits of SHA-256 over its wire form, in base64url. */
 export function nameOf(vector: VersionVector, sha256: Sha256): string {
   let name = NAMES.get(vector);
   if (name === undefined) {
@@ -73,32 +72,32 @@ export function nameOf(vector: VersionVector, sha256: Sha256): string {
   return name;
 }
 
-/** For whoever looks on in this process: what was meant by JSON that a vocabulary made. */
+/** For observers in the same process, such as checkers: the vector behind a codec's output. */
 export function meantBy(json: Json): VersionVector | undefined {
   return Array.isArray(json) ? vectorFromJson(json) : MEANT.get(json as object);
 }
 
-/** Understands the messages of one peer, one object for each. */
+/** Decodes the vectors of one message. */
 export interface Listener extends VectorDecoder {
-  /** Something was not understood, because it names what is not known. */
+  /** The message used a base that is not cached here. */
   readonly isLost: boolean;
-  /** What the peer has named in this message, and is known. */
+  /** The cached vectors that the message referred to. */
   readonly named: ReadonlySet<string>;
 }
 
-/** What one peer and this node remember of what they said. */
+/** The base vectors that this node shares with one peer. */
 export class VectorCodec {
-  /** By name, the one that was used last at the end. */
+  /** By name, least recently used first. */
   readonly #known = new Map<string, Known>();
   readonly #find: (name: string) => VersionVector | undefined;
   #losses = 0;
 
-  /** `find`: the same vector as others remember it, so that it is held once. */
+  /** `find` looks a vector up in the other peers' caches, so that only one copy is kept. */
   constructor(find: (name: string) => VersionVector | undefined = () => undefined) {
     this.#find = find;
   }
 
-  /** What a message of our own can be built upon: all that the peer knows, or only `names`. */
+  /** An encoder for one message. Its bases are `names`, or else all that the peer has cached. */
   speech(sha256: Sha256, names?: ReadonlySet<string>): VectorEncoder {
     const isUsable = (name: string, { isShared }: Known): boolean => names?.has(name) ?? isShared;
     const say = (vector: VersionVector): Json => this.#say(vector, sha256, isUsable);
@@ -126,12 +125,12 @@ export class VectorCodec {
     return this.#known.get(name)?.vector;
   }
 
-  /** All was understood. */
+  /** Notes that a message was decoded. */
   understood(): void {
     this.#losses = 0;
   }
 
-  /** Something was not, by one of both: all is said in full again. False when that does not help. */
+  /** Clears the cache after either side missed a base. Returns false if that keeps happening. */
   forget(): boolean {
     this.#known.clear();
     return ++this.#losses <= PATIENCE;
@@ -151,7 +150,7 @@ export class VectorCodec {
       if (but === undefined || (best && but.length >= best.but.length)) continue;
       best = { same: name, but };
     }
-    // First of all the one in use becomes the newest, or what is added might push it out.
+    // Refresh the base first, or adding the new vector might evict it.
     if (best !== undefined) this.#remember(best.same, this.#known.get(best.same)!);
     if (best === undefined || best.but.length > MANY) this.#add(vector, sha256, false);
     if (best === undefined) return vectorToJson(vector);
@@ -178,7 +177,7 @@ export class VectorCodec {
     return vector;
   }
 
-  /** Remembers a vector that has just been said, by us or (`isShared`) by the peer. */
+  /** Caches a vector that we have just sent, or (`isShared`) received. */
   #add(vector: VersionVector, sha256: Sha256, isShared: boolean): string {
     const name = nameOf(vector, sha256);
     const before = this.#known.get(name);
@@ -187,7 +186,7 @@ export class VectorCodec {
     return name;
   }
 
-  /** The peer knows the vector of this name. */
+  /** Notes that the peer has the vector with this name. */
   #share(name: string): VersionVector | undefined {
     const known = this.#known.get(name);
     if (known !== undefined) this.#remember(name, { ...known, isShared: true });
@@ -201,7 +200,7 @@ export class VectorCodec {
   }
 }
 
-/** The vocabularies of all peers. */
+/** One codec for each peer. */
 export class VectorCodecs {
   readonly #peers = new Map<string, VectorCodec>();
 
@@ -217,7 +216,7 @@ export class VectorCodecs {
     return vocabulary;
   }
 
-  /** Forgets all others. */
+  /** Drops the codecs of all other peers. */
   keep(peers: ReadonlyMap<string, unknown>): void {
     for (const peer of this.#peers.keys()) if (!peers.has(peer)) this.#peers.delete(peer);
   }
@@ -240,7 +239,7 @@ function butOf(vector: VersionVector, base: VersionVector, most: number): But | 
   return but;
 }
 
-/** The same message twice gives the same vector: whoever compares them sees that at once. */
+/** Applies a diff. A repeated message yields the same object, which makes comparisons cheap. */
 function heardBefore(base: VersionVector, but: But): VersionVector {
   if (but.length === 0) return base;
   const text = JSON.stringify(but);
