@@ -59,7 +59,7 @@ export class Recent {
     if (this.#records.size > this.#limit) this.#forgetOldest();
   }
 
-  /** Notes a version from a bulk transfer. It is not indexed, and its origin's earlier ones go. */
+  /** Notes a version from a bulk transfer. Its origin's index then starts after it. */
   pass(record: Record): void {
     this.remove(record);
     const { origin, seq } = record.dot;

@@ -6,7 +6,7 @@ import { nodeOf } from '../crdt/record.ts';
 import type { ReplicaState } from '../crdt/replica.ts';
 
 /**
- * A new origin for this node. It is derived from the process ID and not from a counter, because a
+ * A new origin for this node. It is derived from the boot ID and not from a counter, because a
  * backup that is restored twice would repeat the count. Pass `node` if its ID may have changed.
  */
 export function nextIncarnation({ origin, seen, boot }: ReplicaState, node?: string): string {

@@ -22,7 +22,7 @@ import type { Json } from '../lib/json.ts';
 
 type Sha256 = (text: string) => Uint8Array;
 
-/** A vector with at most this many entries is no longer than a diff, so it is sent whole. */
+/** A vector with at most this many entries is as short as a diff, so it is sent whole. */
 const FEW = 4;
 /** A vector whose diff has more entries than this becomes a base itself. */
 const MANY = 16;

@@ -1,8 +1,8 @@
-// Assertions about our own code. They are on in production: a broken invariant stops the node,
-// because a certificate authority that continues in an impossible state is worse than one that
-// restarts from what is durable. Never here: complaints about a client, a peer or a configuration.
+// Assertions about our own code. They are on in production, because a CA that continues in an
+// impossible state is worse than one that stops and restarts from its durable state.
+// Never here: errors caused by a client, a peer or the configuration.
 
-/** Raised when the program itself is wrong. Nothing catches it but the driver, which stops. */
+/** Signals a bug in Akamu. Only the driver catches it, and then stops the node. */
 export class AssertionFailure extends Error {
   override readonly name = 'AssertionFailure';
 }
@@ -12,7 +12,7 @@ export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new AssertionFailure(message);
 }
 
-/** For the branch that no value can reach; the compiler proves it, this guards it. */
+/** Marks a branch that the compiler proves unreachable, and guards it at run time. */
 export function unreachable(value: never): never {
   throw new AssertionFailure(`unreachable: ${JSON.stringify(value)}`);
 }

@@ -1,29 +1,29 @@
-// A Bloom filter (Bloom 1970): whether a text may have been added, in a bounded amount of memory. It
-// grows by tables, each larger than the one before (Almeida et al. 2007, Scalable Bloom Filters): a
-// node that is new, or one of hundreds in a simulator, does not pay for ten million texts.
-// Invariant: what was added is never denied; what was not is, but for a share that grows with the
-// number of texts. Never here: removing one text, secrets: the hash has no key.
+// A Bloom filter (Bloom 1970) for strings, in bounded memory. It grows by adding ever larger tables
+// (Almeida et al. 2007, Scalable Bloom Filters), so a new node, or one of hundreds in the
+// simulator, does not allocate room for ten million strings.
+// Invariant: there are no false negatives. The false positive rate grows with the number of
+// strings. Never here: removing a string, or secrets, because the hash has no key.
 
 import { assert } from './assert.ts';
 
-/** Bits a text sets. */
+/** Bits set for each string. */
 const PROBES = 4;
-/** With so many bits a text one answer in 12,000 is wrong; then comes the next table. */
+/** A table is full at this many bits per string, which gives 1 false positive in 12,000. */
 const BITS_PER_TEXT = 40;
 const FIRST_BITS = 65_536;
-/** How much larger each table is. */
+/** The size ratio between one table and the previous one. */
 const GROWTH = 16;
 
 export class BloomFilter {
   readonly #size: number;
-  /** Bits, the newest table first. */
+  /** Bit arrays, newest first. */
   #tables: readonly Uint8Array[] = [];
-  /** Texts the newest one takes. */
+  /** How many more strings fit into the newest table. */
   #room = 0;
 
   /**
-   * `size` of the last and largest table in bits, a power of two: it takes all that come. With 10 a
-   * text one answer in 85 is wrong.
+   * `size` is the number of bits in the last and largest table, a power of two. That table takes
+   * all further strings. At 10 bits per string, it gives 1 false positive in 85.
    */
   constructor(size: number) {
     assert(size >= 8 && size <= 2 ** 31 && (size & (size - 1)) === 0, 'the size is a power of two');
@@ -44,7 +44,7 @@ export class BloomFilter {
     }
   }
 
-  /** False: was certainly not added. */
+  /** False means that the string was certainly not added. */
   mayHold(text: string): boolean {
     const [start, stride] = hashes(text);
     return this.#mayHold(start, stride);
@@ -76,14 +76,14 @@ function isSet(table: Uint8Array, start: number, stride: number): boolean {
   return true;
 }
 
-/** Two hashes, from which the others are made (Kirsch, Mitzenmacher 2006): FNV-1a, then mixed. */
+/** Two hashes from which the others are derived (Kirsch, Mitzenmacher 2006): FNV-1a, mixed. */
 function hashes(text: string): readonly [start: number, stride: number] {
   let hash = 0x811c9dc5;
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
   return [mixed(hash), mixed(hash ^ text.length ^ 0x9e3779b9) | 1];
 }
 
-/** MurmurHash3's finalizer: every bit of the input reaches every bit of the output. */
+/** MurmurHash3's finalizer: every input bit affects every output bit. */
 function mixed(hash: number): number {
   let h = hash;
   h = Math.imul(h ^ (h >>> 16), 0x85ebca6b);

@@ -1,14 +1,14 @@
-// Bytes and text without the host's help: UTF-8, base64, base64url, hexadecimal (RFC 4648).
-// Invariant: every decoder is strict: one text for one byte string, everything else is refused.
+// UTF-8, base64, base64url and hexadecimal (RFC 4648), without any host API.
+// Invariant: decoders are strict, and reject malformed input instead of repairing it.
 
 const STANDARD = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
 const URL_SAFE = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
 const STANDARD_VALUES = valuesOf(STANDARD);
 const URL_SAFE_VALUES = valuesOf(URL_SAFE);
 const HEX = '0123456789abcdef';
-/** Far below the number of arguments any engine lets a function be called with. */
+/** Far below any engine's limit on the number of arguments in a call. */
 const CALL_ARGUMENTS = 4096;
-/** Where bytes stay only until they are text: an array for each would live outside the heap. */
+/** A reusable buffer for decoding to text. A new array each time would be allocated off-heap. */
 const SCRATCH: Uint8Array = new Uint8Array(8192);
 
 /** Unpadded base64url (RFC 4648 §5). */
@@ -16,12 +16,12 @@ export function toBase64Url(bytes: Uint8Array): string {
   return encode(bytes, URL_SAFE);
 }
 
-/** Bytes of unpadded base64url, or undefined: padding, other alphabets, stray bits are refused. */
+/** Decodes unpadded base64url; undefined for padding, other alphabets or stray bits. */
 export function fromBase64Url(text: string): Uint8Array | undefined {
   return decode(text, URL_SAFE_VALUES);
 }
 
-/** The text whose UTF-8 is in unpadded base64url, or undefined when either encoding is broken. */
+/** Decodes unpadded base64url and then UTF-8; undefined if either is malformed. */
 export function textFromBase64Url(text: string): string | undefined {
   const length = lengthOf(text);
   if (length > SCRATCH.length) {
@@ -38,7 +38,7 @@ export function toBase64(bytes: Uint8Array): string {
   return encode(bytes, STANDARD) + '=='.slice(0, (3 - (bytes.length % 3)) % 3);
 }
 
-/** Bytes of padded base64, or undefined. */
+/** Decodes padded base64; undefined if it is malformed. */
 export function fromBase64(text: string): Uint8Array | undefined {
   if (text.length % 4 !== 0) return undefined;
   return decode(text.replace(/={1,2}$/, ''), STANDARD_VALUES);
@@ -51,7 +51,7 @@ export function toHex(bytes: Uint8Array): string {
   return text;
 }
 
-/** Bytes of hexadecimal in either case, or undefined. */
+/** Decodes hexadecimal in either case; undefined if it is malformed. */
 export function fromHex(text: string): Uint8Array | undefined {
   if (text.length % 2 !== 0 || !/^[0-9a-fA-F]*$/.test(text)) return undefined;
   const bytes = new Uint8Array(text.length / 2);
@@ -60,25 +60,24 @@ export function fromHex(text: string): Uint8Array | undefined {
   return bytes;
 }
 
-/** UTF-8 of a string; lone surrogates become U+FFFD. */
+/** Encodes a string as UTF-8. Lone surrogates become U+FFFD. */
 export function toUtf8(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i);
-    // Nearly everything a protocol says is ASCII; the first character that is not changes lanes.
+    // Protocol text is nearly always ASCII. The first other character takes the slow path.
     if (code >= 0x80) return toWideUtf8(text);
     bytes[i] = code;
   }
   return bytes;
 }
 
-/** The string of UTF-8 bytes, or undefined when they are not well-formed (RFC 3629 §3). */
+/** Decodes UTF-8; undefined if it is malformed (RFC 3629 §3). */
 export function fromUtf8(bytes: Uint8Array): string | undefined {
   for (let i = 0; i < bytes.length; i++) if (bytes[i]! >= 0x80) return fromWideUtf8(bytes);
   return asciiText(bytes);
 }
 
-/** All parts in one array. */
 export function concatBytes(...parts: readonly Uint8Array[]): Uint8Array {
   const joined = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
   let offset = 0;
@@ -89,7 +88,7 @@ export function concatBytes(...parts: readonly Uint8Array[]): Uint8Array {
   return joined;
 }
 
-/** Equality in time that depends on the lengths only. */
+/** Constant-time comparison: its duration depends only on the lengths. */
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false;
   let difference = 0;
@@ -136,7 +135,7 @@ function fromWideUtf8(bytes: Uint8Array): string | undefined {
   return text;
 }
 
-/** In one piece: a text that is added to character by character is a tree until it is read. */
+/** Builds a flat string. Appending one character at a time would build a rope instead. */
 function asciiText(codes: Uint8Array | readonly number[]): string {
   if (codes.length <= CALL_ARGUMENTS) return String.fromCharCode.apply(null, codes as number[]);
   let text = '';
@@ -164,12 +163,12 @@ function decode(text: string, values: Int8Array): Uint8Array | undefined {
   return decodeInto(text, values, bytes) ? bytes : undefined;
 }
 
-/** How many bytes so much base64 holds. */
+/** The decoded length of unpadded base64. */
 function lengthOf(text: string): number {
   return Math.floor((text.length * 3) / 4);
 }
 
-/** Decodes to the start of `bytes`; false when the text is refused. */
+/** Decodes into the start of `bytes`. Returns false if the text is malformed. */
 function decodeInto(text: string, values: Int8Array, bytes: Uint8Array): boolean {
   const tail = text.length % 4;
   if (tail === 1) return false;

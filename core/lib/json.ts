@@ -1,14 +1,14 @@
-// Reading JSON that a stranger sent (RFC 8259), as strictly as I-JSON (RFC 7493 §2.1–2.3) asks:
-// JSON.parse alone keeps the last of two members of one name, silently.
-// Invariant: what is returned is data that every database and every peer can hold unchanged: no
-// repeated names, no infinite numbers, no NUL, no lone surrogates, no deeper than the limit.
+// Parses untrusted JSON (RFC 8259) as strictly as I-JSON requires (RFC 7493 §2.1–2.3). JSON.parse
+// alone would silently keep the last of two members with the same name.
+// Invariant: every database and peer can store the result unchanged. It has no duplicate names,
+// infinite numbers, NULs or lone surrogates, and stays within the depth limit.
 
-/** A reading that succeeded, or the sentence that tells the client what is wrong. */
+/** A parsed value, or the error message for the client. */
 export type Reading<T> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly reason: string };
 
-/** Plain data: what JSON can carry. Binary content travels as base64 text. */
+/** Plain JSON data. Binary content is represented as base64 text. */
 export type Json =
   | null
   | boolean
@@ -22,10 +22,10 @@ export type JsonObject = { readonly [member: string]: Json };
 const QUOTE = 0x22;
 const COLON = 0x3a;
 const BACKSLASH = 0x5c;
-/** NUL, which PostgreSQL cannot store, and lone surrogates, which UTF-8 cannot carry. */
+/** NUL, which PostgreSQL cannot store, and lone surrogates, which UTF-8 cannot encode. */
 const UNSTORABLE = /\0|\p{Surrogate}/u;
 
-/** The value of a JSON text whose arrays and objects nest at most `maxDepth` deep. */
+/** Parses JSON whose arrays and objects nest at most `maxDepth` deep. */
 export function readJson(text: string, maxDepth: number): Reading<Json> {
   const { colons, depth } = survey(text);
   if (depth > maxDepth) return bad(`is nested deeper than ${maxDepth} levels`);
@@ -37,7 +37,7 @@ export function readJson(text: string, maxDepth: number): Reading<Json> {
   }
   const members = countMembers(value);
   if (Number.isNaN(members)) return bad('has a number too large to represent');
-  // Every member has one colon outside strings, so a member that JSON.parse dropped is missed here.
+  // Each member has one colon outside strings, so the counts differ if JSON.parse dropped one.
   if (colons !== members) return bad('has a duplicate member name');
   if (text.includes('\\u') && !isStorable(value)) {
     return bad('has a NUL character or an unpaired surrogate in a string');
@@ -45,17 +45,17 @@ export function readJson(text: string, maxDepth: number): Reading<Json> {
   return { ok: true, value };
 }
 
-/** Looks up a key that may come from outside: `table[key]` would also find "constructor". */
+/** Looks up an untrusted key. `table[key]` would also find "constructor". */
 export function ownValue<T>(table: { readonly [key: string]: T }, key: string): T | undefined {
   return Object.hasOwn(table, key) ? table[key] : undefined;
 }
 
-/** True for what JSON calls an object. */
+/** True for an object that is neither null nor an array. */
 export function isJsonObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** Colons outside strings, and the deepest nesting. Of no use unless the text is valid JSON. */
+/** Counts the colons outside strings and the deepest nesting. Meaningful only for valid JSON. */
 function survey(text: string): { readonly colons: number; readonly depth: number } {
   let colons = 0;
   let level = 0;
@@ -82,7 +82,7 @@ function endOfString(text: string, start: number): number {
   return text.length;
 }
 
-/** Of all objects in it; NaN when it holds an infinite number. */
+/** Counts the members of all nested objects; NaN if the value holds an infinite number. */
 function countMembers(value: Json): number {
   if (typeof value === 'number') return Number.isFinite(value) ? 0 : Number.NaN;
   if (typeof value !== 'object' || value === null) return 0;

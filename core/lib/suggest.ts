@@ -1,10 +1,10 @@
-// "Did you mean …?": the known name nearest to what was typed, for keys, values, commands and
-// options. Invariant: a pure function; on a tie the first candidate wins, so answers are stable.
+// "Did you mean …?" suggestions for mistyped keys, values, commands and options.
+// Invariant: the first candidate wins a tie, so suggestions are stable.
 
-/** Longer words are compared by their beginning only, which bounds the work. */
+/** Longer words are truncated, which bounds the work. */
 const MAX_LENGTH = 64;
 
-/** The candidate within a third of the word's length of it, or undefined. */
+/** The closest candidate within an edit distance of a third of the word's length, if any. */
 export function nearest(word: string, candidates: Iterable<string>): string | undefined {
   const typed = normalize(word);
   let best: string | undefined;
@@ -23,7 +23,7 @@ function normalize(word: string): string {
   return word.toLowerCase().replaceAll('-', '_').slice(0, MAX_LENGTH);
 }
 
-/** Insertions, deletions, replacements and swaps of neighbours (optimal string alignment). */
+/** Counts insertions, deletions, substitutions and adjacent swaps (optimal string alignment). */
 function editDistance(left: string, right: string): number {
   let beforeLast: readonly number[] = [];
   let last: readonly number[] = Array.from({ length: right.length + 1 }, (_, column) => column);

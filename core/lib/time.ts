@@ -1,18 +1,18 @@
-// Moments as text without the host's calendar: RFC 3339 in and out, proleptic Gregorian, UTC.
-// The day arithmetic is Howard Hinnant's "chrono-compatible low-level date algorithms".
-// Invariant: parse(format(ms)) is ms rounded down to the second. Never here: what time it is.
+// Formats and parses times without the host's calendar: RFC 3339, proleptic Gregorian, UTC. The day
+// arithmetic is from Howard Hinnant's "chrono-compatible low-level date algorithms".
+// Invariant: parse(format(ms)) is ms rounded down to the second. Never here: the current time.
 
-/** What the door hands in with every input: two clocks that need not agree with anybody's. */
+/** The two clocks that come with every input. Neither has to agree with another node's. */
 export interface Now {
   /** Unix time, milliseconds. May jump either way. */
   readonly wallMs: number;
-  /** Milliseconds since some start. Never goes back. */
+  /** Monotonic milliseconds since an arbitrary start. */
   readonly monoMs: number;
 }
 
 /**
- * Clocks differ. Whatever is signed here begins so much before the present, or who is behind would
- * refuse it, and what clients ask for may be as much beyond what is allowed.
+ * The allowance for clock skew. What we sign is backdated by this much, or a client with a slow
+ * clock would reject it. Times that clients request may exceed their limits by as much.
  */
 export const CLOCK_GRACE_MS = 3_600_000;
 
@@ -22,12 +22,12 @@ const MONTHS = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
 const PATTERN =
   /^(\d{4})-(\d{2})-(\d{2})[Tt](\d{2}):(\d{2}):(\d{2})(?:\.\d+)?(?:[Zz]|([+-])(\d{2}):(\d{2}))$/;
 
-/** CLOCK_GRACE_MS for a certificate, and less for what lasts for hours: it would be over before it is used. */
+/** The backdating for a certificate: less if it is short-lived, or it would expire before use. */
 export function graceOf(validityMs: number = Infinity): number {
   return Math.min(CLOCK_GRACE_MS, Math.floor(validityMs / 10_000) * 1000);
 }
 
-/** In words, to whole units. */
+/** A duration in whole days, hours or minutes, such as "3 days". */
 export function lasting(ms: number): string {
   const hours = ms / 3_600_000;
   if (hours >= 24) return counted(Math.floor(hours / 24), 'day');
@@ -39,7 +39,7 @@ function counted(count: number, unit: string): string {
   return `${count} ${unit}${count === 1 ? '' : 's'}`;
 }
 
-/** RFC 3339 text in UTC with whole seconds, as RFC 8555 examples have it. */
+/** RFC 3339 in UTC with whole seconds, as in the examples of RFC 8555. */
 export function formatTime(unixMs: number): string {
   const days = Math.floor(unixMs / DAY_MS);
   const [year, month, day] = civilFromDays(days);
@@ -58,7 +58,7 @@ export function formatHttpDate(unixMs: number): string {
   return `${weekday}, ${pad(day, 2)} ${MONTHS[month - 1]} ${pad(year, 4)} ${clock} GMT`;
 }
 
-/** Unix milliseconds of RFC 3339 text (fractions dropped), or undefined when it is none. */
+/** Parses RFC 3339 to Unix ms, dropping fractions of a second; undefined if it is malformed. */
 export function parseTime(text: string): number | undefined {
   const match = PATTERN.exec(text);
   if (match === null) return undefined;

@@ -1,9 +1,8 @@
-// The warm records: a bounded map in front of the database, least recently used out first (in two
-// generations, which costs one map operation instead of a linked list). It also remembers that a
-// record does not exist.
-// Invariant: an entry written while a load was under way stays until that load has come back, so
-// a late answer can never replace a newer version that was evicted meanwhile. Reading drops
-// nothing: what one load brought can be read as a whole, however small the cache is.
+// The record cache: a bounded map in front of the database, which also caches that a record does
+// not exist. It approximates LRU with two generations, which is cheaper than a linked list.
+// Invariant: an entry written during a load is not evicted until that load returns, so a late
+// result never replaces a newer version. Reads evict nothing, so the whole result of a load is
+// readable, however small the cache is.
 
 import { keyText, type Record, type RecordKey } from '../crdt/record.ts';
 import { KINDS } from '../crdt/schema.ts';
@@ -13,26 +12,26 @@ import { BloomFilter } from '../lib/bloom-filter.ts';
 interface CacheEntry {
   /** null: known to be absent. */
   readonly record: Record | null;
-  /** Number of the first load issued after this entry was written. */
+  /** The number of the first load issued after this entry was written. */
   readonly nextLoad: number;
 }
 
 export class Cache {
   readonly #limit: number;
-  /** Keys of records that may exist, of the kinds in `#kinds`. */
+  /** A Bloom filter of the stored keys, for the kinds in `#kinds`. */
   readonly #written: BloomFilter | undefined;
   readonly #kinds: ReadonlySet<string>;
-  /** Nothing else exists, of these kinds. */
+  /** The filter has seen every stored key, so a key that it lacks does not exist. */
   #isWhole: boolean;
   #young = new Map<string, CacheEntry>();
   #old = new Map<string, CacheEntry>();
-  /** Loads issued and not yet answered, in order. */
+  /** Loads in flight, oldest first. */
   readonly #underWay = new Set<number>();
   #nextLoad = 1;
 
   /**
-   * `filterBits`: for a filter of the keys that there are. `isEmpty`: the database holds nothing yet,
-   * so that all it ever holds is seen here; otherwise see `know`. `kinds`: what the filter is for.
+   * `filterBits` sizes the Bloom filter of stored keys, which covers `kinds`. `isEmpty` means that
+   * the database is empty, so the filter sees every key. Otherwise, fill it with `know`.
    */
   constructor(
     limit: number,
@@ -51,7 +50,7 @@ export class Cache {
     return this.#young.size + this.#old.size;
   }
 
-  /** The record, null when it is known to be absent, undefined when it is not warm. */
+  /** The record; null if it is known to be absent, and undefined on a cache miss. */
   get(key: RecordKey): Record | null | undefined {
     const text = keyText(key);
     const young = this.#young.get(text);
@@ -63,7 +62,7 @@ export class Cache {
     return old.record;
   }
 
-  /** A version this node just wrote. */
+  /** Caches a version that this node has just stored. */
   write(record: Record): void {
     const text = keyText(record);
     this.know(record);
@@ -72,17 +71,17 @@ export class Cache {
     this.#trim();
   }
 
-  /** There is such a record, in a database that held some at the start. */
+  /** Adds a stored key to the filter. */
   know(key: RecordKey): void {
     if (this.#kinds.has(key.kind)) this.#written?.add(keyText(key));
   }
 
-  /** All that were there at the start are known by now, of the kinds that the filter is for. */
+  /** Notes that all keys that existed at startup have been passed to `know`. */
   knowAll(): void {
     this.#isWhole = true;
   }
 
-  /** One of many versions that were just stored: nothing warm makes room for it. */
+  /** Notes a version from a bulk transfer. It is cached only to keep a stale one out. */
   pass(record: Record): void {
     const text = keyText(record);
     const isWarm = this.#young.has(text) || this.#old.has(text);
@@ -90,7 +89,7 @@ export class Cache {
     else this.know(record);
   }
 
-  /** A key that was removed for good. */
+  /** Caches that a record was removed. */
   remove(key: RecordKey): void {
     const text = keyText(key);
     this.#old.delete(text);
@@ -98,14 +97,14 @@ export class Cache {
     this.#trim();
   }
 
-  /** Announces a load; its number goes into the effect. */
+  /** Registers a load, and returns the number for its effect. */
   beginLoad(): number {
     const load = this.#nextLoad++;
     this.#underWay.add(load);
     return load;
   }
 
-  /** What a load brought: all of it is young now. Whatever is warm already is newer and stays. */
+  /** Caches a loaded record in the young generation. An existing entry is newer, and is kept. */
   fill(key: RecordKey, record: Record | undefined): void {
     const text = keyText(key);
     if (this.#young.has(text)) return;
@@ -126,8 +125,8 @@ export class Cache {
   }
 
   /**
-   * When the young are too many: drops the old generation, but for what a load under way could
-   * still contradict.
+   * Drops the old generation when the young one is full, except for entries that a load in flight
+   * could still contradict.
    */
   #trim(): void {
     if (this.#young.size <= this.#limit / 2) return;
