@@ -4,8 +4,9 @@
 
 import type { Command, WebRequest } from '../core/contract/input.ts';
 import { type KeyedHash, keyedHash } from '../core/crdt/digest.ts';
-import type { CrlOrder } from '../core/host/ports.ts';
+import type { BuiltList, CrlOrder } from '../core/host/ports.ts';
 import { assert } from '../core/lib/assert.ts';
+import { type CrlEntry, CrlScan } from '../core/revocation/crl-entries.ts';
 import { MS, NodeClock, SECOND } from './lib/clock.ts';
 import type { SimCrypto } from './lib/crypto.ts';
 import { Draws, stream } from './lib/prng.ts';
@@ -220,10 +221,13 @@ export class Simulation implements World, Environment {
     return internet;
   }
 
-  buildCrl(node: number, order: CrlOrder): Uint8Array {
+  buildCrl(node: number, order: CrlOrder): BuiltList {
     const { disk } = this.nodes[node]!;
-    const found = disk.select({ kind: 'certificate', state: 'revoked', limit: 100_000 });
-    return this.crypto.buildCrl({ ...order, revoked: found.map(({ id }) => id) });
+    // The gossip batch size varies by seed, so some runs need several pages.
+    const scan = new CrlScan(order, this.options.pageRecords);
+    const revoked: CrlEntry[] = [];
+    while (scan.query) revoked.push(...scan.take(disk.select(scan.query)));
+    return { der: this.crypto.buildCrl({ ...order, revoked }), unnoted: scan.unnoted };
   }
 
   broken(node: number, occasion: string, error: unknown): void {

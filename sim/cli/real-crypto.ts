@@ -35,16 +35,7 @@ export function realCrypto(): SimCrypto {
     newKey: (name) => newKey(name, primitives),
     encodeCsr: (names, key) => encodeCsr(names, key),
     issue: (request) => issueLeaf(authority, request),
-    buildCrl: ({ number, thisUpdateMs, nextUpdateMs, revoked }) => {
-      const entries = revoked.map((serial) => ({ serial, atMs: thisUpdateMs, reason: 0 }));
-      return buildCrl({
-        issuer: authority.issuer,
-        number,
-        thisUpdateMs,
-        nextUpdateMs,
-        revoked: entries,
-      });
-    },
+    buildCrl: (order) => buildCrl({ ...order, issuer: authority.issuer }),
   };
 }
 

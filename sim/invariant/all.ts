@@ -9,6 +9,7 @@ import { auditedActions } from './audited-actions.ts';
 import { control } from './control.ts';
 import { convergence } from './convergence.ts';
 import { crl } from './crl.ts';
+import { crlEntries } from './crl-entries.ts';
 import { deletions } from './deletions.ts';
 import { disabledOperators } from './disabled-operators.ts';
 import { dots } from './dots.ts';
@@ -70,4 +71,5 @@ export const CHECKERS: readonly CheckerFactory[] = [
   reportedKeys,
   auditedActions,
   deletions,
+  crlEntries,
 ];

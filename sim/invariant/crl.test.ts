@@ -18,7 +18,8 @@ const order = (number: number) => {
     nextUpdateMs: 1,
   } as const;
 };
-const list = (...revoked: string[]) => toUtf8(JSON.stringify({ revoked }));
+const list = (...serials: string[]) =>
+  toUtf8(JSON.stringify({ revoked: serials.map((serial) => ({ serial })) }));
 const REVOKED = status('certificate/aa', 'revoked');
 
 function revoke(serial: string): WebRequest {

@@ -6,14 +6,16 @@
 // does not know (real DER), that of the log's CA. Excuses: a disk that somebody exchanged.
 
 import { serialAt } from '../../core/issuance-log/rows.ts';
-import { fromBase64Url, fromUtf8 } from '../../core/lib/bytes.ts';
+import { fromBase64Url } from '../../core/lib/bytes.ts';
 import { storedStatus } from '../../core/object/records.ts';
 import { bodyOf, factsOf, problemOf } from '../actor/exchange-facts.ts';
 import { serialIn } from '../actor/serial-number.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CommandAnswers } from '../check/command-answers.ts';
 import { nodeStory } from '../check/explanation.ts';
+import type { ListOrder } from '../lib/crypto.ts';
 import type { WorldView } from '../world/world.ts';
+import { isLongExpired, readCrl } from './crl-entries.ts';
 
 /** What is known of one node. */
 interface AtNode {
@@ -136,7 +138,7 @@ function isBuilt(
   const key = `${input.ca} ${input.number}`;
   const count = ordered.get(key);
   ordered.delete(key);
-  const listed = serialsOf(input.der);
+  const listed = readCrl(input.der);
   if (count === undefined || listed === undefined) return undefined;
   return missing(revoked, count, listed, node, `list ${input.number}`, world);
 }
@@ -172,7 +174,7 @@ function tells(
     return undefined;
   }
   const { body } = response;
-  const listed = typeof body === 'string' ? undefined : serialsOf(body);
+  const listed = typeof body === 'string' ? undefined : readCrl(body);
   if (response.status !== 200 || listed === undefined) return undefined;
   const { acknowledged } = at(node);
   // Another disk was put in meanwhile: what was acknowledged before says nothing of it.
@@ -184,26 +186,20 @@ function tells(
 function missing(
   serials: ReadonlySet<string>,
   count: number,
-  listed: ReadonlySet<string>,
+  { revoked, thisUpdateMs }: ListOrder,
   node: number,
   what: string,
   world: WorldView,
 ): Finding | undefined {
+  const listed = new Set(revoked.map(({ serial }) => serial));
   let left = count;
   for (const serial of serials) {
     if (left-- === 0) return undefined;
     if (listed.has(serial)) continue;
+    if (isLongExpired(world.nodes[node]!.disk.get('certificate', serial), thisUpdateMs)) continue;
     const end = `n${node}: ${what} lacks ${serial}, whose revocation came before it was ordered`;
     const story = nodeStory(world, node, end);
     return { promise: 'a list holds every revocation before it', nodes: [node], story };
   }
   return undefined;
-}
-
-/** The serials of a list of the cheap kind. */
-function serialsOf(der: Uint8Array): ReadonlySet<string> | undefined {
-  const text = fromUtf8(der);
-  if (text === undefined || !text.startsWith('{')) return undefined;
-  const { revoked } = JSON.parse(text) as { readonly revoked?: readonly string[] };
-  return revoked && new Set(revoked);
 }

@@ -23,6 +23,7 @@ import {
   toUtf8,
 } from '../../core/lib/bytes.ts';
 import { bad, isJsonObject, parseJson, type Reading } from '../../core/lib/json.ts';
+import type { CrlEntry } from '../../core/revocation/crl-entries.ts';
 import { digestOf, keyedDigest } from './hash.ts';
 
 /** A key pair of a client. */
@@ -44,8 +45,7 @@ export interface ListOrder {
   readonly number: number;
   readonly thisUpdateMs: number;
   readonly nextUpdateMs: number;
-  /** Serials of revoked certificates, sorted. */
-  readonly revoked: readonly string[];
+  readonly revoked: readonly CrlEntry[];
 }
 
 /** The name of the how-manieth key of a client. */

@@ -4,6 +4,7 @@
 import type { Options } from '../plan/options.ts';
 import { quiet } from '../plan/options.ts';
 import { CLUSTER } from './cluster.ts';
+import { CRL } from './crl.ts';
 import { EXCHANGE } from './exchange.ts';
 import { GUARDS } from './guards.ts';
 import { HISTORY } from './history.ts';
@@ -26,6 +27,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...GUARDS,
   ...LOG,
   ...RULES,
+  ...CRL,
 ];
 
 /** Forty seconds of two busy nodes: what a defect does not need is left out of its world. */

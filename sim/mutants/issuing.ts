@@ -4,6 +4,7 @@
 import type { IssuedCertificate } from '../../core/contract/issuance.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { fromBase64, fromUtf8, toBase64, toUtf8 } from '../../core/lib/bytes.ts';
+import type { CrlEntry } from '../../core/revocation/crl-entries.ts';
 import { originOf } from '../check/explanation.ts';
 import type { Build } from '../world/environment.ts';
 import type { Machine } from '../world/machine.ts';
@@ -248,7 +249,9 @@ function listsShort(sound: Parameters<Damage>[0]): ReturnType<Damage> {
       if (!isWatched) {
         isWatched = true;
         const build = env.buildCrl.bind(env);
-        env.buildCrl = (node, order) => shortened(build(node, order), machines[node]!);
+        env.buildCrl = (node, order) => ({
+          der: shortened(build(node, order).der, machines[node]!),
+        });
       }
       return sound.createNode(machine, env);
     },
@@ -257,8 +260,8 @@ function listsShort(sound: Parameters<Damage>[0]): ReturnType<Damage> {
 
 /** The list without the certificate that was revoked last. */
 function shortened(der: Uint8Array, { disk }: Machine): Uint8Array {
-  const list = JSON.parse(fromUtf8(der)!) as { readonly revoked: readonly string[] };
-  const momentOf = (serial: string): string => {
+  const list = JSON.parse(fromUtf8(der)!) as { readonly revoked: readonly CrlEntry[] };
+  const momentOf = ({ serial }: CrlEntry): string => {
     return String(membersOf(disk.get('certificate', serial)?.fields['revocation'])?.['at']);
   };
   const [newest] = [...list.revoked].sort((a, b) => (momentOf(a) < momentOf(b) ? 1 : -1));

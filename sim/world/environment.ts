@@ -3,7 +3,7 @@
 // Invariant: nothing here decides anything.
 
 import type { IssueAnswer, IssueRequest } from '../../core/contract/issuance.ts';
-import type { CrlOrder } from '../../core/host/ports.ts';
+import type { BuiltList, CrlOrder } from '../../core/host/ports.ts';
 import type { Node } from '../../core/node.ts';
 import type { Draws } from '../lib/prng.ts';
 import type { Queue } from '../lib/queue.ts';
@@ -30,7 +30,7 @@ export interface Environment {
   internet(): Internet;
   observe(observation: Observation): void;
   mark(name: string, node: number): void;
-  buildCrl(node: number, order: CrlOrder): Uint8Array;
+  buildCrl(node: number, order: CrlOrder): BuiltList;
   /** The core threw: a bug of its own. */
   broken(node: number, occasion: string, error: unknown): void;
   /** A process has ended; somebody starts it after `downUs`, or 0: when they come to it. */

@@ -161,8 +161,8 @@ export class Process {
       },
       issue: (request) => env.build.issue(request, index),
       buildCrl: (order, done) => {
-        const der = env.buildCrl(index, order);
-        this.#later(CRL_US, () => done({ der }));
+        const built = env.buildCrl(index, order);
+        this.#later(CRL_US, () => done(built));
       },
       signLog,
       logFailed: (error) => {
