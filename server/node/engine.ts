@@ -38,6 +38,7 @@ import { loadIdentity } from './identity.ts';
 import { type ClusterOptions, joinCluster, leaveCluster, type Membership } from './join.ts';
 import type { OwnCertificate } from './own-certificate.ts';
 import { type Authorities, authorityOf } from './policy.ts';
+import { createRotation, type KeyRotation } from './rotation.ts';
 
 /** What a running node offers its operators. */
 export interface OperatorSide {
@@ -92,6 +93,7 @@ interface Running {
   readonly node: Node;
   readonly driver: Driver;
   readonly membership: Membership | undefined;
+  readonly rotation: KeyRotation | undefined;
 }
 
 /** Pauses before the database is tried again; the last one repeats. */
@@ -174,12 +176,12 @@ export class Engine {
   /** What operators are answered with. */
   readonly operator = (): OperatorView => {
     if (this.#running === undefined) return 'stopped';
-    const { driver, membership, store } = this.#running;
+    const { driver, membership, rotation, store } = this.#running;
     const { log } = this.#policy;
-    const cluster = membership && {
+    const cluster: OperatorSide['cluster'] = membership && {
       descriptor: membership.descriptor,
       calls: membership.calls,
-      rotate: (by?: string) => membership.rotation.run(driver, { by }),
+      rotate: (by) => new Promise((resolve) => rotation!.run(resolve, by)),
     };
     return {
       administer: (command, by) => driver.administer(command, by),
@@ -266,10 +268,7 @@ export class Engine {
         cluster &&
         (await joinCluster(store, cluster, {
           died: (error) => running()?.driver.fail(error),
-          outdated: (later) => {
-            const { membership: own, driver } = running() ?? {};
-            if (driver !== undefined) void own?.rotation.renew(driver, later);
-          },
+          outdated: (later) => running()?.rotation?.renew(later),
         }));
       await this.#beginOn(store, membership);
     } catch (error) {
@@ -325,7 +324,8 @@ export class Engine {
       await store.close();
       return;
     }
-    this.#running = { store, node, driver, membership };
+    const rotation = membership && createRotation(driver, membership.rotation);
+    this.#running = { store, node, driver, membership, rotation };
   }
 
   #makeNode(boot: string, options: NodeOptions): { readonly node: Node; readonly door: Door } {

@@ -25,7 +25,7 @@ import type { CertificateAuthority } from '../ca/ca.ts';
 import { Calls, CopyRuns } from '../peer/calls.ts';
 import { Notices } from '../peer/peer-log.ts';
 import { channelLimits, gossipOptions } from './cluster-options.ts';
-import { Rotation } from './rotation.ts';
+import type { RotationOptions } from './rotation.ts';
 
 /** A start does not wait for longer to hear whether this node runs already. */
 const COPY_WAIT_MS = 3_000;
@@ -48,7 +48,7 @@ export interface Membership {
   readonly gossip: GossipOptions;
   readonly channel: Channel;
   readonly calls: Calls;
-  readonly rotation: Rotation;
+  readonly rotation: RotationOptions;
   readonly clusterSecret: Uint8Array;
 }
 
@@ -93,7 +93,7 @@ export async function joinCluster(
     channel,
     calls,
     clusterSecret,
-    rotation: new Rotation({ keys, clusterSecret, store, channel, nowMs: Date.now, notices }),
+    rotation: { keys, clusterSecret, store, channel, wallMs: Date.now, notices },
   };
 }
 

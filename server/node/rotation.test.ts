@@ -1,6 +1,7 @@
 // What a rotation does, in which order, and what comes of it when something fails half-way.
 
 import { randomBytes } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { WebResponse } from '../../core/contract/effect.ts';
@@ -8,7 +9,7 @@ import type { Command } from '../../core/contract/input.ts';
 import { done, refusal } from '../../core/runtime/result.ts';
 import { makeNodeKeys, type NodeKeys, readNodeKeys } from '../../io/identity/node-keys.ts';
 import type { Batch } from '../../io/store/store.ts';
-import { Rotation } from './rotation.ts';
+import { createRotation, type KeyRotation } from './rotation.ts';
 
 const NOW = Date.UTC(2026, 0, 1);
 const SECRET = new Uint8Array(randomBytes(32));
@@ -22,17 +23,17 @@ class Host {
   announced: Command | undefined;
   failure: unknown;
   readonly said: string[] = [];
-  readonly rotation: Rotation;
+  readonly rotation: KeyRotation;
   readonly #breaks: string;
   readonly #verdict: WebResponse;
 
   constructor(breaks = '', verdict: WebResponse = done({})) {
     this.#breaks = breaks;
     this.#verdict = verdict;
-    this.rotation = new Rotation({
+    this.rotation = createRotation(this, {
       keys: KEYS,
       clusterSecret: SECRET,
-      nowMs: () => NOW,
+      wallMs: () => NOW,
       notices: { say: (level, line) => this.said.push(`${level} ${line}`) },
       store: { commit: ({ meta }) => this.#do('commit', () => this.#store(meta)) },
       channel: {
@@ -55,8 +56,14 @@ class Host {
     this.failure = error;
   };
 
-  run(afterMs?: number): Promise<WebResponse | undefined> {
-    return this.rotation.run(this, { afterMs: afterMs ?? 0 });
+  run(): Promise<WebResponse | undefined> {
+    return new Promise((resolve) => this.rotation.run(resolve));
+  }
+
+  /** The fakes do no I/O, so a renewal ends within one turn of the event loop. */
+  async renew(madeMs: number): Promise<void> {
+    this.rotation.renew({ ...KEYS.descriptor, madeMs });
+    await setImmediate();
   }
 
   #store(meta: Batch['meta']): void {
@@ -114,13 +121,13 @@ test('the key is durable before it is used, and used before it is told of', asyn
 test('a key can be made later than one that is known elsewhere, whatever the clock says', async () => {
   const host = new Host();
   const madeMs = NOW + 86_400_000;
-  await host.run(madeMs);
+  await host.renew(madeMs);
   assert.ok(readNodeKeys(host.facts, SECRET)!.descriptor.madeMs > madeMs);
 });
 
 test('a key that cannot be described is refused, and said so', async () => {
   const host = new Host();
-  await host.rotation.renew(host, { ...KEYS.descriptor, madeMs: Number.MAX_SAFE_INTEGER });
+  await host.renew(Number.MAX_SAFE_INTEGER);
   assert.equal(host.did, ['may-rotate']);
   assert.match(host.said.join(), /^warn the database predates .* could not be generated$/);
 });
@@ -128,7 +135,7 @@ test('a key that cannot be described is refused, and said so', async () => {
 test('an outdated node gets another key, but not without end: a copy of it would as well', async () => {
   const host = new Host();
   for (let n = 1; n <= 4; n++) {
-    await host.rotation.renew(host, { ...KEYS.descriptor, madeMs: NOW + n * 86_400_000 });
+    await host.renew(NOW + n * 86_400_000);
   }
   assert.is(host.did.filter((what) => what === 'commit').length, 2);
   assert.is(host.said.filter((line) => /^warn .*generated a new key$/.test(line)).length, 2);

@@ -16,6 +16,7 @@ import { dots } from './dots.ts';
 import { durability } from './durability.ts';
 import { durableBeforeVisible } from './durable-before-visible.ts';
 import { firstContact } from './first-contact.ts';
+import { keyRotation } from './key-rotation.ts';
 import { lastWords } from './last-words.ts';
 import { leases } from './leases.ts';
 import { liveness } from './liveness.ts';
@@ -72,4 +73,5 @@ export const CHECKERS: readonly CheckerFactory[] = [
   auditedActions,
   deletions,
   crlEntries,
+  keyRotation,
 ];

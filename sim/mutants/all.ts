@@ -13,6 +13,7 @@ import { LOG } from './log.ts';
 import { MEMBERS } from './members.ts';
 import type { Mutant } from './mutant.ts';
 import { PROTOCOL } from './protocol.ts';
+import { ROTATION } from './rotation.ts';
 import { RULES } from './rules.ts';
 import { STORAGE } from './storage.ts';
 
@@ -28,6 +29,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...LOG,
   ...RULES,
   ...CRL,
+  ...ROTATION,
 ];
 
 /** Forty seconds of two busy nodes: what a defect does not need is left out of its world. */

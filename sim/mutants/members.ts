@@ -4,9 +4,9 @@
 
 import { Bootstrap } from '../../core/gossip/bootstrap.ts';
 import { Membership } from '../../core/gossip/membership.ts';
+import { Rotation } from '../../core/host/rotation.ts';
 import type { Environment } from '../world/environment.ts';
 import type { Machine } from '../world/machine.ts';
-import { Rotation } from '../world/rotation.ts';
 import { AS_IT_IS, type Damage, type Mutant, onEffect, type Patch, patch } from './mutant.ts';
 
 export const MEMBERS: readonly Mutant[] = [
@@ -77,13 +77,7 @@ export const MEMBERS: readonly Mutant[] = [
     seeds: 8,
     options: { nodes: 4, rotationsPerHour: 240, restoresPerHour: 240, livenessSecs: 900 },
     build: AS_IT_IS,
-    patches: [
-      patch(Rotation, 'run', (real) => {
-        return function (this: Rotation, answer, afterMs) {
-          if (afterMs === undefined) real.call(this, answer);
-        };
-      }),
-    ],
+    patches: [patch(Rotation, 'renew', () => () => {})],
   },
   {
     name: 'all nodes number revocation lists alike',

@@ -6,7 +6,7 @@ import type { Disk } from './disk.ts';
 import type { Changes } from './observation.ts';
 
 /** The name of a disk's fact. */
-const FACT = 'node-key/kem';
+export const FACT = 'node-key/kem';
 const SEPARATOR = ' ';
 const FIRST: NodeKeys = { present: 'a2Vt', before: '', madeMs: 0 };
 
@@ -17,7 +17,7 @@ export interface NodeKeys {
   readonly madeMs: number;
 }
 
-function keysOn(metadata: ReadonlyMap<string, string>): NodeKeys {
+export function keysOn(metadata: ReadonlyMap<string, string>): NodeKeys {
   const fact = metadata.get(FACT);
   if (fact === undefined) return FIRST;
   const [present = '', before = '', madeMs = ''] = fact.split(SEPARATOR);

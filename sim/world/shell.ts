@@ -6,6 +6,7 @@ import type { Input } from '../../core/contract/input.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { Host, waitsForDisk } from '../../core/host/host.ts';
 import type { HostPorts } from '../../core/host/ports.ts';
+import { Rotation, type RotationPorts } from '../../core/host/rotation.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { Changes } from '../../core/runtime/commit-log.ts';
 import type { StartTimer } from '../../core/runtime/exchanges.ts';
@@ -18,7 +19,6 @@ import { signLog } from './log-key.ts';
 import { type Message, overTheWire } from './message.ts';
 import { changesOf, type NodeKeys } from './node-keys.ts';
 import { Peers } from './peers.ts';
-import { Rotation } from './rotation.ts';
 import { type Hardware, Storage } from './storage.ts';
 
 /** The duration of one turn of the event loop. */
@@ -42,11 +42,10 @@ export class Process {
   readonly host: Host;
   readonly alarm: Alarm;
   readonly #env: Environment;
-  readonly #machine: Platform;
   readonly #storage: Storage;
   readonly #connections: Connections;
   readonly #peers: Peers;
-  readonly #rotation: Rotation;
+  readonly #rotation: Rotation<NodeKeys>;
   /** While the process is paused: the events that it handles when it resumes. */
   #missed: (() => void)[] | undefined;
   #lastInput = 'boot';
@@ -60,7 +59,6 @@ export class Process {
       return effects;
     };
     this.#env = env;
-    this.#machine = machine;
     this.host = new Host({ step }, this.#ports(env, machine));
     this.alarm = new Alarm(env.queue, machine.clock, this.whenAwake, () => {
       this.host.submit({ kind: 'tick' });
@@ -70,14 +68,7 @@ export class Process {
       beforeQueuedRead: () => this.isPaused || machine.reached({ at: 'visible', next: 'load' }),
     });
     this.#connections = new Connections(env, index, boot, this.host);
-    this.#rotation = new Rotation(
-      machine,
-      this.host,
-      `${env.nodeName(index)}-${boot}`,
-      (keys, done) => {
-        this.#storage.commit([changesOf(keys)], done, this.host.executor.fail);
-      },
-    );
+    this.#rotation = new Rotation(this.#rotationPorts(env, machine));
     this.#peers = new Peers(env, {
       index,
       boot,
@@ -87,7 +78,8 @@ export class Process {
       descriptor: () => machine.descriptor,
       keys: () => machine.keys,
       wallMs: () => machine.now().wallMs,
-      outdated: ({ madeMs }) => this.#replaceOutdatedKey(madeMs),
+      // Waits for a turn, so that a crash during the rotation does not interrupt the handshake.
+      outdated: (later) => this.#later(TURN_US, () => this.#rotation.renew(later)),
     });
   }
 
@@ -182,14 +174,25 @@ export class Process {
     };
   }
 
-  /** Waits for a turn, so that a crash during the rotation does not interrupt the handshake. */
-  #replaceOutdatedKey(knownMs: number): void {
-    this.#later(TURN_US, () => {
-      this.#rotation.run((response) => {
-        if (response?.status !== 200) return;
-        this.#env.mark('a restored node got another key', this.#machine.index);
-      }, knownMs);
-    });
+  #rotationPorts(env: Environment, machine: Platform): RotationPorts<NodeKeys> {
+    let count = 0;
+    return {
+      command: (command, answered) => this.host.command(command, answered),
+      wallMs: () => machine.now().wallMs,
+      descriptor: () => machine.descriptor,
+      generate: (madeMs) => {
+        const present = `${env.nodeName(machine.index)}-${machine.boot}-${++count}`;
+        return { present, before: machine.keys.present, madeMs };
+      },
+      store: (keys, done) => this.#storage.commit([changesOf(keys)], done, this.host.executor.fail),
+      use: (keys, done) => {
+        machine.keys = keys;
+        done();
+      },
+      report: (outcome) => {
+        if (outcome === 'renewed') env.mark('a restored node got another key', machine.index);
+      },
+    };
   }
 
   readonly #startTimer: StartTimer = (delayMs, action) => this.#later(delayMs * MS, action);

@@ -1,0 +1,108 @@
+// Rotates a running node's KEM key, when an operator asks or when a peer knows a later key than our
+// database has. The core decides whether the node may rotate (core/cluster/rotation.ts).
+// Invariants: one rotation runs at a time. A key is durable before it is used, and in use before it
+// is announced, so the next start finishes a rotation that was interrupted.
+
+import type { WebResponse } from '../contract/effect.ts';
+import type { Command } from '../contract/input.ts';
+import type { NodeDescriptor } from '../gossip/descriptor.ts';
+import { refusal } from '../runtime/result.ts';
+import type { Answered } from './host.ts';
+
+/** If `store` or `use` fails, the shell must stop the node and call `abort` instead of `done`. */
+export interface RotationPorts<Keys> {
+  command(command: Command, answered: Answered, by?: string): void;
+  wallMs(): number;
+  /** Describes the keys in use. */
+  descriptor(): NodeDescriptor;
+  /** Returns a new key together with the current one. Throws if `madeMs` is out of range. */
+  generate(madeMs: number): Keys;
+  store(keys: Keys, done: () => void): void;
+  use(keys: Keys, done: () => void): void;
+  report(outcome: RenewalOutcome, details?: { readonly reason: string }): void;
+}
+
+/** The result of replacing an outdated key. `cloned`: another node seems to run on our database. */
+export type RenewalOutcome = 'renewed' | 'failed' | 'cloned';
+
+/** A restored backup needs one renewal. Two copies of a database would renew in turn forever. */
+const MAX_RENEWALS = 2;
+/** The resolution of a key's creation time, which is stored in a certificate. */
+const SECOND_MS = 1000;
+
+export class Rotation<Keys> {
+  readonly #ports: RotationPorts<Keys>;
+  /** Set while a rotation is in progress. */
+  #answered: Answered | undefined;
+  #renewals = 0;
+
+  constructor(ports: RotationPorts<Keys>) {
+    this.#ports = ports;
+  }
+
+  /** Rotates for operator `by`. Responds with the new descriptor or an error. */
+  run(answered: Answered, by?: string): void {
+    const message = 'a key rotation is already in progress';
+    if (this.#answered === undefined) this.#begin(answered, 0, by);
+    else answered(refusal('rotation_pending', message, 'wait for it to finish'));
+  }
+
+  /** A peer knows a later descriptor of this node, so our database was restored from a backup. */
+  renew({ madeMs }: NodeDescriptor): void {
+    if (this.#answered !== undefined) return;
+    if (this.#renewals >= MAX_RENEWALS) this.#ports.report('cloned');
+    else this.#begin((response) => response && this.#renewed(errorOf(response)), madeMs);
+  }
+
+  /** The node has stopped. Ends the rotation in progress without a response. */
+  abort(): void {
+    this.#end(undefined);
+  }
+
+  /** `knownMs` is the creation time of the later key that a peer knows, or 0. */
+  #begin(answered: Answered, knownMs: number, by?: string): void {
+    this.#answered = answered;
+    this.#ports.command({ kind: 'may-rotate', isOutdated: knownMs > 0 }, (response) => {
+      if (response === undefined || errorOf(response) !== undefined) this.#end(response);
+      else this.#replaceKey(knownMs, by);
+    });
+  }
+
+  #replaceKey(knownMs: number, by: string | undefined): void {
+    const ports = this.#ports;
+    // Peers keep the latest key, so this one must be the latest even if our clock is behind.
+    const minMs = Math.max(ports.descriptor().madeMs, knownMs) + SECOND_MS;
+    const madeMs = Math.max(ports.wallMs(), minMs);
+    let keys: Keys;
+    try {
+      keys = ports.generate(madeMs - (madeMs % SECOND_MS));
+    } catch (error) {
+      const fix = "check this node's clock; it is, or once was, set far in the future";
+      this.#end(refusal('conflict', `cannot rotate the key: ${(error as Error).message}`, fix));
+      return;
+    }
+    const announce = (): void => {
+      ports.command({ kind: 'rotated', descriptor: ports.descriptor() }, this.#end, by);
+    };
+    ports.store(keys, () => ports.use(keys, announce));
+  }
+
+  #renewed(reason: string | undefined): void {
+    if (reason !== undefined) this.#ports.report('failed', { reason });
+    else {
+      this.#renewals++;
+      this.#ports.report('renewed');
+    }
+  }
+
+  readonly #end: Answered = (response) => {
+    const answered = this.#answered;
+    this.#answered = undefined;
+    answered?.(response);
+  };
+}
+
+/** Why a command failed, or undefined if it succeeded. */
+function errorOf({ status, body }: WebResponse): string | undefined {
+  return status === 200 ? undefined : (JSON.parse(String(body)) as { error: string }).error;
+}
