@@ -16,12 +16,10 @@ function observed(dates: readonly (string | undefined)[]): { secs: unknown; line
     now: () => 0,
     write: (line) => lines.push(line.trimEnd()),
   });
-  const skew = new ClockSkew(
-    createMetrics(),
-    new Notices(log),
-    () => NOW_MS,
-    () => 0,
-  );
+  const skew = new ClockSkew(createMetrics(), new Notices(log), () => ({
+    wallMs: NOW_MS,
+    monoMs: 0,
+  }));
   for (const date of dates) skew.observe('n', 'http://n:1', date);
   return { secs: skew.secs.get('n'), lines };
 }
@@ -53,7 +51,10 @@ function among(minutes: readonly number[], now: () => number): ClockSkew {
     ...{ level: 'error', format: 'text', timestamps: false },
     ...{ now: () => 0, write: () => {} },
   });
-  const skew = new ClockSkew(createMetrics(), new Notices(log), now, () => 0);
+  const skew = new ClockSkew(createMetrics(), new Notices(log), () => ({
+    wallMs: now(),
+    monoMs: 0,
+  }));
   for (const [index, minute] of minutes.entries()) {
     skew.observe(`n${index}`, 'http://n:1', new Date(NOW_MS + minute * 60_000).toUTCString());
   }

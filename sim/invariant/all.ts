@@ -37,6 +37,7 @@ import { resurrection } from './resurrection.ts';
 import { rules } from './rules.ts';
 import { sessions } from './sessions.ts';
 import { vector } from './vector.ts';
+import { wrongClock } from './wrong-clock.ts';
 
 export const CHECKERS: readonly CheckerFactory[] = [
   durability,
@@ -74,4 +75,5 @@ export const CHECKERS: readonly CheckerFactory[] = [
   deletions,
   crlEntries,
   keyRotation,
+  wrongClock,
 ];

@@ -3,6 +3,7 @@
 
 import type { Options } from '../plan/options.ts';
 import { quiet } from '../plan/options.ts';
+import { CLOCK } from './clock.ts';
 import { CLUSTER } from './cluster.ts';
 import { CRL } from './crl.ts';
 import { EXCHANGE } from './exchange.ts';
@@ -30,6 +31,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...RULES,
   ...CRL,
   ...ROTATION,
+  ...CLOCK,
 ];
 
 /** Forty seconds of two busy nodes: what a defect does not need is left out of its world. */

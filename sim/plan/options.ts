@@ -246,6 +246,12 @@ export const OPTIONS = {
     swarm: [0, 0, 100, 20_000],
     about: 'Maximum clock drift.',
   },
+  clockCheck: {
+    default: 0,
+    min: 0,
+    max: 1,
+    about: 'Make a node reject clients while its clock is far from all the others.',
+  },
   clockJumpsPerHour: {
     default: 0,
     min: 0,

@@ -5,6 +5,8 @@
 import type { EffectOf } from '../../core/contract/effect.ts';
 import type { Host } from '../../core/host/host.ts';
 import type { CallOutcome, PeerCall, PeerRequest } from '../../core/host/peer-calls.ts';
+import { PeerClocks } from '../../core/host/peer-clocks.ts';
+import type { Now } from '../../core/lib/time.ts';
 import { Admission, type Hello, type LocalNode } from '../../core/runtime/admission.ts';
 import { Exchanges, type StartTimer } from '../../core/runtime/exchanges.ts';
 import type { Endpoint } from '../plan/plan.ts';
@@ -21,7 +23,7 @@ export interface Owner extends LocalNode {
   readonly connections: Connections;
   readonly startTimer: StartTimer;
   keys(): NodeKeys;
-  wallMs(): number;
+  now(): Now;
 }
 
 /** Relays and polls time out sooner than other calls. */
@@ -30,6 +32,7 @@ const URL_PREFIX = 'http://';
 const LOST = { why: 'lost', reason: 'no answer' } as const;
 
 export class Peers {
+  readonly clocks: PeerClocks = new PeerClocks();
   readonly #env: Environment;
   readonly #owner: Owner;
   readonly #admission: Admission;
@@ -47,6 +50,7 @@ export class Peers {
 
   members({ members, removed, farewells }: EffectOf<'members'>): void {
     this.#admission.setMembers(members, removed, farewells);
+    this.clocks.keep(new Set(members.map(({ node }) => node)));
   }
 
   call(call: PeerCall, done: (outcome: CallOutcome) => void): void {
@@ -90,7 +94,7 @@ export class Peers {
   }
 
   #contentOf(call: PeerCall, exchange: number, to: Endpoint, hello: Hello | undefined): Content {
-    const header = { exchange, boot: this.#owner.boot, issuedMs: this.#owner.wallMs() };
+    const header = { exchange, boot: this.#owner.boot, issuedMs: this.#owner.now().wallMs };
     switch (call.kind) {
       case 'send-sync': {
         const { ask, push } = call;
@@ -121,6 +125,9 @@ export class Peers {
     if (content.kind === 'unreachable') return { ...LOST, why: 'not taken' };
     if (content.kind === 'misunderstood') return { ...LOST, why: 'not understood' };
     if (this.#rejects(from, 'response', content)) return LOST;
+    if (content.kind === 'page' && content.sealedTo !== null) {
+      this.clocks.observe(this.#env.idOf(from), content.issuedMs, this.#owner.now());
+    }
     if (content.kind === 'page') return { answer: content.page };
     if (content.answer === 'not understood') return { ...LOST, why: content.answer };
     const { handedBack, status, headers, body } = content.answer;
@@ -143,7 +150,7 @@ export class Peers {
         if (typeof outcome === 'string') this.#send(to, { kind: 'unreachable', exchange, boot });
         else {
           const sealedTo = content.kind === 'ask' ? this.#keyOf(this.#env.idOf(to)) : null;
-          const header = { exchange, boot, issuedMs: this.#owner.wallMs(), sealedTo };
+          const header = { exchange, boot, issuedMs: this.#owner.now().wallMs, sealedTo };
           this.#send(to, { kind: 'page', ...header, page: outcome.answer });
         }
       });
@@ -154,7 +161,13 @@ export class Peers {
     const { exchange, boot, toBoot, web, isSpent } = content;
     const respond = (answer: ContentOf<'relayed'>['answer'] | undefined): void => {
       if (answer === undefined) return;
-      this.#send(to, { kind: 'relayed', exchange, boot, answer, issuedMs: this.#owner.wallMs() });
+      this.#send(to, {
+        kind: 'relayed',
+        exchange,
+        boot,
+        answer,
+        issuedMs: this.#owner.now().wallMs,
+      });
     };
     const { older } = this.#env.options;
     const name = `${to} ${boot} ${exchange}`;
@@ -185,7 +198,7 @@ export class Peers {
     if (sealedTo != null && !opens(this.#owner.keys(), sealedTo)) {
       reason ??= 'sealed to a key that is gone';
     }
-    const skewMs = Math.abs(issuedMs - this.#owner.wallMs());
+    const skewMs = Math.abs(issuedMs - this.#owner.now().wallMs);
     if (skewMs > this.#env.options.clockToleranceSecs * 1000) reason ??= 'clocks differ';
     if (reason !== undefined) this.#env.mark(`a message was refused: ${reason}`, this.#owner.index);
     return reason !== undefined;

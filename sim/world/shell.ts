@@ -24,6 +24,7 @@ import { type Hardware, Storage } from './storage.ts';
 /** The duration of one turn of the event loop. */
 const TURN_US = 20;
 const CRL_US = 3000;
+export const WRONG_CLOCK = 'rejected a client because of a wrong clock';
 
 /** What a process needs from its machine. */
 export interface Platform extends Hardware {
@@ -42,6 +43,7 @@ export class Process {
   readonly host: Host;
   readonly alarm: Alarm;
   readonly #env: Environment;
+  readonly #machine: Platform;
   readonly #storage: Storage;
   readonly #connections: Connections;
   readonly #peers: Peers;
@@ -59,6 +61,7 @@ export class Process {
       return effects;
     };
     this.#env = env;
+    this.#machine = machine;
     this.host = new Host({ step }, this.#ports(env, machine));
     this.alarm = new Alarm(env.queue, machine.clock, this.whenAwake, () => {
       this.host.submit({ kind: 'tick' });
@@ -77,7 +80,7 @@ export class Process {
       startTimer: this.#startTimer,
       descriptor: () => machine.descriptor,
       keys: () => machine.keys,
-      wallMs: () => machine.now().wallMs,
+      now: () => machine.now(),
       // Waits for a turn, so that a crash during the rotation does not interrupt the handshake.
       outdated: (later) => this.#later(TURN_US, () => this.#rotation.renew(later)),
     });
@@ -116,7 +119,8 @@ export class Process {
     }
     const { call } = content;
     const respond = this.#connections.responder(from, call);
-    if (content.kind === 'request') this.#connections.accept(content.web, respond, { call });
+    if (content.kind === 'request' && this.#rejectsClient()) respond(undefined);
+    else if (content.kind === 'request') this.#connections.accept(content.web, respond, { call });
     else if (content.kind === 'command') this.host.command(content.command, respond);
     else if (content.kind === 'rotate') this.#rotation.run(respond);
     else if (content.kind === 'hangup') this.#connections.hangUp(call);
@@ -130,6 +134,14 @@ export class Process {
     this.#storage.close();
     this.#peers.stop();
     this.#rotation.abort();
+  }
+
+  #rejectsClient(): boolean {
+    const { options, queue } = this.#env;
+    if (options.clockCheck === 0 || !this.#peers.clocks.fault(this.#machine.now())) return false;
+    const node = this.#machine.index;
+    this.#env.observe({ kind: 'note', atUs: queue.nowUs, node, client: -1, text: WRONG_CLOCK });
+    return true;
   }
 
   #ports(env: Environment, machine: Platform): HostPorts {

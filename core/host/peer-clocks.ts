@@ -1,0 +1,46 @@
+// Tracks the clocks of peers, and decides when this node's own clock is the wrong one. Such a node
+// is not ready, because it would issue certificates with the wrong validity period.
+// Invariant: a single peer cannot take a node out of service.
+
+import type { Now } from '../lib/time.ts';
+
+/** Certificates are backdated by an hour, so a smaller error is harmless. */
+const WRONG_SECS = 600;
+/** With fewer peers there is no telling which clock is wrong. */
+const MIN_PEERS = 2;
+
+export class PeerClocks {
+  /** A peer's wall clock minus our monotonic clock. It stays valid when our wall clock is set. */
+  readonly #offsetsMs = new Map<string, number>();
+
+  /** A sync response has just arrived with the peer's time. */
+  observe(peer: string, theirMs: number, now: Now): void {
+    this.#offsetsMs.set(peer, theirMs - now.monoMs);
+  }
+
+  /** Drops the clocks of all other nodes. */
+  keep(members: ReadonlySet<string>): void {
+    for (const peer of this.#offsetsMs.keys()) if (!members.has(peer)) this.#offsetsMs.delete(peer);
+  }
+
+  /** How far each peer is ahead of us, in whole seconds. */
+  skewSecs(now: Now): ReadonlyMap<string, number> {
+    return new Map([...this.#offsetsMs].map(([peer, ms]) => [peer, secsAhead(ms, now)]));
+  }
+
+  /** The reason to reject clients, if all peers agree on a time that is far from ours. */
+  fault(now: Now): string | undefined {
+    if (this.#offsetsMs.size < MIN_PEERS) return undefined;
+    const min = secsAhead(Math.min(...this.#offsetsMs.values()), now);
+    const max = secsAhead(Math.max(...this.#offsetsMs.values()), now);
+    const isOutlier = min > WRONG_SECS || max < -WRONG_SECS;
+    if (!isOutlier || max - min > WRONG_SECS) return undefined;
+    const minutes = Math.round(Math.abs(min) / 60);
+    const where = min > 0 ? 'behind' : 'ahead of';
+    return `this node's clock is wrong: ${minutes} minutes ${where} all other nodes; correct it`;
+  }
+}
+
+function secsAhead(offsetMs: number, { monoMs, wallMs }: Now): number {
+  return Math.round((offsetMs + monoMs - wallMs) / 1000);
+}

@@ -1,0 +1,31 @@
+// Mutants of the check that takes a node with a wrong clock out of service.
+
+import { PeerClocks } from '../../core/host/peer-clocks.ts';
+import { AS_IT_IS, type Mutant, patch } from './mutant.ts';
+
+export const CLOCK: readonly Mutant[] = [
+  {
+    name: 'a node with a wrong clock keeps serving',
+    what: 'the clocks of peers are ignored',
+    catchers: ['wrong-clock'],
+    seeds: 24,
+    options: { nodes: 3, skewMs: 1_000_000, clockCheck: 1, safetySecs: 15 },
+    build: AS_IT_IS,
+    patches: [patch(PeerClocks, 'observe', () => () => {})],
+  },
+  {
+    name: 'one peer with a wrong clock takes a node out of service',
+    what: 'the clock of each peer counts twice',
+    catchers: ['wrong-clock'],
+    seeds: 8,
+    options: { skewMs: 3_000_000, clockCheck: 1, safetySecs: 15 },
+    build: AS_IT_IS,
+    patches: [
+      patch(PeerClocks, 'observe', (real) => {
+        return function (this: PeerClocks, peer, theirMs, now) {
+          for (const name of [peer, `${peer} again`]) real.call(this, name, theirMs, now);
+        };
+      }),
+    ],
+  },
+];
