@@ -14,6 +14,18 @@ const NONE = [
     ],
   },
   {
+    why: 'A key that cannot be generated, or a copy of a node that keeps rotating: server/node/rotation.test.ts.',
+    of: ['core/host/rotation.ts renew #replaceKey #renewed'],
+  },
+  {
+    why: 'A revocation written by an older version or a Byzantine peer: server/node/crl-source.test.ts.',
+    of: ['core/revocation/crl-entries.ts take entryOf'],
+  },
+  {
+    why: 'Peers that disagree about the time, and the skew shown to operators: server/peer/clock-skew.test.ts.',
+    of: ['core/host/peer-clocks.ts skewSecs fault'],
+  },
+  {
     why: 'Requests that make no sense: core/testing/malformed or the test beside the file has one for each refusal, and core/acme/fuzz.test.ts makes more.',
     of: [
       'core/web/jws.ts',

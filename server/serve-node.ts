@@ -2,6 +2,7 @@
 // readers, and the policy that follows the configuration. It opens no listeners.
 
 import { hostname } from 'node:os';
+import { issuingOf } from '../core/ca/rollover.ts';
 import type { Policy } from '../core/contract/policy.ts';
 import type { Config, LoadResult } from '../io/config/index.ts';
 import { sharedSettings } from '../io/config/shared.ts';
@@ -28,7 +29,7 @@ import { LiveConfig, type Reloaded } from './node/live-config.ts';
 import { LogUpkeep } from './node/log-upkeep.ts';
 import { mailWayOf } from './node/mail.ts';
 import { keepLog } from './node/node-log.ts';
-import { issuingFrom, issuingOf, policyOf } from './node/policy.ts';
+import { issuingFrom, policyOf } from './node/policy.ts';
 import { warnOfProfiles } from './node/profiles.ts';
 import { openReader, openStore } from './node/store.ts';
 import { Syslog } from './node/syslog.ts';

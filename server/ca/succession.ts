@@ -5,6 +5,7 @@
 // Invariant: nothing counts that the certificate above has not signed.
 
 import { hash } from 'node:crypto';
+import { activationMs } from '../../core/ca/rollover.ts';
 import { fromBase64Url, toBase64Url, toHex, toUtf8 } from '../../core/lib/bytes.ts';
 import { seal, unseal } from '../../io/crypto/sealing.ts';
 import type { Certificate } from '../x509/certificate.ts';
@@ -31,7 +32,6 @@ export interface Succession {
   readonly heirs: readonly Heir[];
 }
 
-const SPREAD_MS = 120_000;
 const SECRET = 'issuing keys';
 
 /** The files of a CA with everything that was signed for it since. */
@@ -83,7 +83,7 @@ function succeed(before: Succession, later: LaterFile): Succession {
   if (key === undefined) return before;
   const issuer = makeIssuer(key, certificate.der);
   const tag = toHex(issuer.keyId).slice(0, 8);
-  const heir = { tag, sinceMs: later.atMs + SPREAD_MS, files: { issuer, above: files.above } };
+  const heir = { tag, sinceMs: activationMs(later.atMs), files: { issuer, above: files.above } };
   return { files, heirs: [...heirs, heir] };
 }
 

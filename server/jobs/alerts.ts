@@ -2,13 +2,14 @@
 // are away, an issuance log that stands still, disks that fill.
 // Invariant: names that clients chose stand in lines of their own and never in a title.
 
+import { issuingOf } from '../../core/ca/rollover.ts';
 import type { LogStatus } from '../../core/issuance-log/status.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import { firstOf } from '../../io/printable.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Room } from '../host/disk.ts';
 import type { OperatorSide } from '../node/engine.ts';
-import { type Authorities, issuingOf } from '../node/policy.ts';
+import type { Authorities } from '../node/policy.ts';
 import type { CertificateItem } from '../records/certificates.ts';
 import { findCertificates } from '../records/certificates.ts';
 import { type Place, readPlace } from '../records/find.ts';

@@ -2,13 +2,14 @@
 // node that was, and tells months ahead when one ends, in the log and as a metric.
 // Invariant: a CA that cannot be opened again stays as it was.
 
+import { issuingOf } from '../../core/ca/rollover.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import type { Config } from '../../io/config/index.ts';
 import type { Log } from '../../io/log.ts';
 import type { Metrics } from '../../io/metrics.ts';
 import type { CertificateAuthority, OpenedCa } from '../ca/ca.ts';
 import { type CaFiles, reopenAuthorities } from './authorities.ts';
-import { type Authorities, issuingOf } from './policy.ts';
+import type { Authorities } from './policy.ts';
 
 export interface Watched {
   readonly config: () => Config;

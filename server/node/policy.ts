@@ -1,6 +1,7 @@
 // From configuration and opened CAs to what the core goes by. Invariant: a pure function, so a
 // reload gives the same policy as a restart. Never here: defaults (io/config), files.
 
+import { issuingFirst, issuingOf } from '../../core/ca/rollover.ts';
 import { MAIL_PURPOSE } from '../../core/contract/issuance.ts';
 import { LOG_CA, type LogPolicy } from '../../core/contract/log.ts';
 import type { CaPolicy, Policy } from '../../core/contract/policy.ts';
@@ -26,12 +27,7 @@ export function authorityOf(
   return opened?.id === id ? opened : opened?.heirs.find((heir) => heir.id === id);
 }
 
-/** Which of a CA and its heirs new orders are for. */
-export function issuingOf(ca: OpenedCa, nowMs: number): CertificateAuthority {
-  return ca.heirs.findLast(({ sinceMs }) => sinceMs <= nowMs) ?? ca;
-}
-
-/** The same for the ids of configured CAs; undefined for one that has yet to be opened. */
+/** Looks up the issuing CA by a configured ID; undefined if that CA is not open yet. */
 export function issuingFrom(
   authorities: Authorities,
   nowMs: number,
@@ -100,11 +96,7 @@ function caPolicies(
   const ordered = [...config.ca].sort((a, b) => Number(b.isDefault) - Number(a.isDefault));
   const all = ordered.flatMap((ca) => {
     const first = authorities.get(ca.id)!;
-    const issuing = issuingOf(first, nowMs);
-    const family = [first, ...first.heirs].sort((a, b) => {
-      return Number(b.id === issuing.id) - Number(a.id === issuing.id);
-    });
-    return family.map((authority) => caPolicy(ca, first, authority));
+    return issuingFirst(first, nowMs).map((authority) => caPolicy(ca, first, authority));
   });
   const logCa = authorities.get(LOG_CA);
   const own = config.ca.find(({ isDefault }) => isDefault)!;

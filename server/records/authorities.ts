@@ -1,6 +1,7 @@
 // The CAs of a node as operators see them: their chains, and where clients find them.
 // Invariant: public data only. With `cas`, nothing in the result depends on the other CAs.
 
+import { issuingOf } from '../../core/ca/rollover.ts';
 import { caUrl } from '../../core/contract/ca-paths.ts';
 import { LOG_CA } from '../../core/contract/log.ts';
 import { MTC_PROFILE } from '../../core/contract/profile.ts';
@@ -9,7 +10,7 @@ import type { CaConfig, Config } from '../../io/config/index.ts';
 import { fromPem, toPem } from '../../io/files/pem.ts';
 import type { CertificateAuthority, OpenedCa } from '../ca/ca.ts';
 import { caAddresses, heirAddresses } from '../node/ca-addresses.ts';
-import { type Authorities, issuingFrom, issuingOf } from '../node/policy.ts';
+import { type Authorities, issuingFrom } from '../node/policy.ts';
 import { profilesOf } from '../node/profiles.ts';
 import { commonNamesOf } from '../x509/name.ts';
 import { attempt } from '../x509/refusal.ts';

@@ -34,6 +34,7 @@ import { readYourWrites } from './read-your-writes.ts';
 import { refusals } from './refusals.ts';
 import { reportedKeys } from './reported-keys.ts';
 import { resurrection } from './resurrection.ts';
+import { rollover } from './rollover.ts';
 import { rules } from './rules.ts';
 import { sessions } from './sessions.ts';
 import { vector } from './vector.ts';
@@ -76,4 +77,5 @@ export const CHECKERS: readonly CheckerFactory[] = [
   crlEntries,
   keyRotation,
   wrongClock,
+  rollover,
 ];

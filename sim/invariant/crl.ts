@@ -7,7 +7,7 @@
 
 import { serialAt } from '../../core/issuance-log/rows.ts';
 import { fromBase64Url } from '../../core/lib/bytes.ts';
-import { storedStatus } from '../../core/object/records.ts';
+import { registerMember, storedStatus } from '../../core/object/records.ts';
 import { bodyOf, factsOf, problemOf } from '../actor/exchange-facts.ts';
 import { serialIn } from '../actor/serial-number.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
@@ -186,7 +186,7 @@ function tells(
 function missing(
   serials: ReadonlySet<string>,
   count: number,
-  { revoked, thisUpdateMs }: ListOrder,
+  { ca, revoked, thisUpdateMs }: ListOrder,
   node: number,
   what: string,
   world: WorldView,
@@ -196,7 +196,9 @@ function missing(
   for (const serial of serials) {
     if (left-- === 0) return undefined;
     if (listed.has(serial)) continue;
-    if (isLongExpired(world.nodes[node]!.disk.get('certificate', serial), thisUpdateMs)) continue;
+    const stored = world.nodes[node]!.disk.get('certificate', serial);
+    const issuer = (stored && registerMember(stored, 'made', 'ca')) ?? ca;
+    if (issuer !== ca || isLongExpired(stored, thisUpdateMs)) continue;
     const end = `n${node}: ${what} lacks ${serial}, whose revocation came before it was ordered`;
     const story = nodeStory(world, node, end);
     return { promise: 'a list holds every revocation before it', nodes: [node], story };

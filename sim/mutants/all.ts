@@ -14,6 +14,7 @@ import { LOG } from './log.ts';
 import { MEMBERS } from './members.ts';
 import type { Mutant } from './mutant.ts';
 import { PROTOCOL } from './protocol.ts';
+import { ROLLOVER } from './rollover.ts';
 import { ROTATION } from './rotation.ts';
 import { RULES } from './rules.ts';
 import { STORAGE } from './storage.ts';
@@ -32,6 +33,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CRL,
   ...ROTATION,
   ...CLOCK,
+  ...ROLLOVER,
 ];
 
 /** Forty seconds of two busy nodes: what a defect does not need is left out of its world. */

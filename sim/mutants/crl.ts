@@ -1,6 +1,7 @@
 // Mutants of the scan that decides which entries a CRL holds.
 
 import { CrlScan } from '../../core/revocation/crl-entries.ts';
+import { SUCCESSOR } from '../world/rollover.ts';
 import { AS_IT_IS, type Mutant, patch } from './mutant.ts';
 
 export const CRL: readonly Mutant[] = [
@@ -31,6 +32,22 @@ export const CRL: readonly Mutant[] = [
       patch(CrlScan, 'take', (real) => {
         return function (this: CrlScan, page) {
           return real.call(this, page).map((entry) => ({ ...entry, reason: 0 }));
+        };
+      }),
+    ],
+  },
+  {
+    name: 'a CRL lists the certificates of another CA',
+    what: 'after a CA rollover, the scan attributes every certificate to the old CA',
+    catchers: ['crl-entries'],
+    seeds: 24,
+    options: { rekeySecs: 1, safetySecs: 180, flowsPerHour: 300, operatorsPerHour: 1200 },
+    build: AS_IT_IS,
+    patches: [
+      patch(CrlScan, 'take', (real) => {
+        return function (this: CrlScan, page) {
+          const text = JSON.stringify(page).replaceAll(`"${SUCCESSOR}"`, '"default"');
+          return real.call(this, JSON.parse(text));
         };
       }),
     ],

@@ -342,6 +342,12 @@ export const OPTIONS = {
     swarm: [0, 0, 2, 10],
     about: 'Time between issuance log checkpoints; 0 disables the log.',
   },
+  rekeySecs: {
+    default: 0,
+    min: 0,
+    max: 100_000_000,
+    about: 'When the CA gets a new key, which takes over two minutes later; 0 means never.',
+  },
   archive: {
     default: 0,
     min: 0,

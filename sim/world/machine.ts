@@ -17,6 +17,7 @@ import { VoteFile } from './log-key.ts';
 import { type Message, refusalOf } from './message.ts';
 import { keysAtStart, type NodeKeys } from './node-keys.ts';
 import type { CrashPoint, DiskExchange } from './observation.ts';
+import { withRollover } from './rollover.ts';
 import { type Platform, Process } from './shell.ts';
 import { DISK_FAILURE } from './storage.ts';
 import type { NodeView } from './world.ts';
@@ -86,6 +87,7 @@ export class Machine implements NodeView, Platform {
     const { id, disk, index } = this;
     this.keys = keysAtStart(disk, this.keys);
     this.#env.observe({ kind: 'start', atUs: this.#env.queue.nowUs, node: index, boot, id, disk });
+    this.policy = withRollover(this.policy, this.#env.options, this.now().wallMs);
     this.node = this.#env.build.createNode(this, this.#env);
     this.#running = new Process(this.#env, this, this.node);
     this.#running.host.submit({ kind: 'boot' });
@@ -122,13 +124,19 @@ export class Machine implements NodeView, Platform {
     this.#env.observe({ kind: 'disk', atUs, node: this.index, how, disk, ofUs });
   }
 
-  reload(policy: Policy): void {
+  reload(given: Policy): void {
+    const policy = withRollover(given, this.#env.options, this.now().wallMs);
     this.policy = policy;
     const peers = peersOf(this.index, this.#env, true);
     const running = this.#running;
     running?.whenAwake(() => {
       running.host.submit({ kind: 'configure', policy: this.voteFile.read(policy), peers });
     });
+  }
+
+  checkRollover(): void {
+    const policy = withRollover(this.policy, this.#env.options, this.now().wallMs);
+    if (policy.cas[0].id !== this.policy.cas[0].id) this.reload(policy);
   }
 
   receive(message: Message): void {

@@ -19,6 +19,7 @@ import { signLog } from './log-key.ts';
 import { type Message, overTheWire } from './message.ts';
 import { changesOf, type NodeKeys } from './node-keys.ts';
 import { Peers } from './peers.ts';
+import { ROLLOVER_CHECK_MS } from './rollover.ts';
 import { type Hardware, Storage } from './storage.ts';
 
 /** The duration of one turn of the event loop. */
@@ -33,6 +34,8 @@ export interface Platform extends Hardware {
   readonly descriptor: NodeDescriptor;
   keys: NodeKeys;
   now(): Now;
+  /** Reloads the policy if another CA should issue now. */
+  checkRollover(): void;
   /** The machine may crash the process here. */
   reached(boundary: Boundary): void;
   /** The process has stopped itself, after an input of the kind `occasion`. */
@@ -84,6 +87,7 @@ export class Process {
       // Waits for a turn, so that a crash during the rotation does not interrupt the handshake.
       outdated: (later) => this.#later(TURN_US, () => this.#rotation.renew(later)),
     });
+    if (env.options.rekeySecs > 0) this.#watchRollover();
   }
 
   get isPaused(): boolean {
@@ -134,6 +138,13 @@ export class Process {
     this.#storage.close();
     this.#peers.stop();
     this.#rotation.abort();
+  }
+
+  #watchRollover(): void {
+    this.#later(ROLLOVER_CHECK_MS * MS, () => {
+      this.#machine.checkRollover();
+      this.#watchRollover();
+    });
   }
 
   #rejectsClient(): boolean {

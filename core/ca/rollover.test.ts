@@ -1,0 +1,44 @@
+import fc from 'fast-check';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { activationMs, issuingFirst, issuingOf } from './rollover.ts';
+
+const TIME = fc.integer({ min: 0, max: 20 }).map((step) => step * 30_000);
+const ADDED = fc.array(TIME, { maxLength: 5 }).map((times) => times.toSorted((a, b) => a - b));
+
+/** A CA whose successors were added at these times. Generation 0 is the original. */
+function rekeyed(added: readonly number[]) {
+  const heirs = added.map((ms, index) => ({ generation: index + 1, sinceMs: activationMs(ms) }));
+  return { generation: 0, heirs };
+}
+
+test('property: the issuer is the latest key that was added at least two minutes ago', () => {
+  fc.assert(
+    fc.property(ADDED, TIME, (added, nowMs) => {
+      const active = added.filter((ms) => nowMs - ms >= 120_000);
+      assert.is(issuingOf(rekeyed(added), nowMs).generation, active.length);
+    }),
+  );
+});
+
+test('property: a node that lacks the keys of the last two minutes makes the same choice', () => {
+  fc.assert(
+    fc.property(ADDED, TIME, (added, nowMs) => {
+      const known = rekeyed(added.filter((ms) => ms <= nowMs - 120_000));
+      assert.is(issuingOf(known, nowMs).generation, issuingOf(rekeyed(added), nowMs).generation);
+    }),
+  );
+});
+
+test('property: the policy lists the issuer first, then every other key in order', () => {
+  fc.assert(
+    fc.property(ADDED, TIME, (added, nowMs) => {
+      const ca = rekeyed(added);
+      const [first, ...rest] = issuingFirst(ca, nowMs);
+      assert.is(first, issuingOf(ca, nowMs));
+      assert.equal(rest.toSpliced(first!.generation, 0, first!), [ca, ...ca.heirs]);
+    }),
+  );
+});
+
+test.run();

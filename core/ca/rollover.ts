@@ -1,0 +1,34 @@
+// Decides which key of a CA issues at a given time. A re-keyed CA has successors, each a CA of its
+// own. Earlier keys remain, to finish their orders and to sign their CRLs.
+// Invariant: the choice depends only on the successors and the time, so all nodes agree on it.
+
+interface Successor {
+  /** When it takes over new orders. */
+  readonly sinceMs: number;
+}
+
+interface Rekeyed {
+  /** The successors, oldest first. */
+  readonly heirs: readonly Successor[];
+}
+
+type Generation<Ca extends Rekeyed> = Ca | Ca['heirs'][number];
+
+/** Time for gossip to bring the new key to every node, since any node may finalize an order. */
+const PROPAGATION_MS = 120_000;
+
+/** When a successor that was added at `addedMs` takes over. */
+export function activationMs(addedMs: number): number {
+  return addedMs + PROPAGATION_MS;
+}
+
+/** The CA for new orders: the latest active successor, or else the original. */
+export function issuingOf<Ca extends Rekeyed>(ca: Ca, nowMs: number): Generation<Ca> {
+  return ca.heirs.findLast(({ sinceMs }) => sinceMs <= nowMs) ?? ca;
+}
+
+/** A CA and all its successors in the order of `Policy.cas`, where the issuing one comes first. */
+export function issuingFirst<Ca extends Rekeyed>(ca: Ca, nowMs: number): readonly Generation<Ca>[] {
+  const issuing = issuingOf(ca, nowMs);
+  return [issuing, ...[ca, ...ca.heirs].filter((each) => each !== issuing)];
+}
