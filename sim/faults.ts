@@ -147,6 +147,7 @@ export class Faults {
         this.#exchange(machine, Disk.of(source.disk.image()), 'cloned', nowUs, decision.downUs);
         // Its keys are in the database, so it runs under the id of the other.
         machine.id = source.id;
+        source.wasCloned = true;
         return;
       }
       case 'reload':

@@ -24,7 +24,7 @@ const MESSAGES = {
   failed: "the database predates this node's latest KEM key, and a new key could not be generated",
   cloned:
     'peers keep reporting a newer KEM key for this node; if another node is running with a ' +
-    'copy of this database, stop it and start it with an empty one',
+    'copy of this database, stop it and start it with an empty one, then restart this node',
 } as const;
 
 export function createRotation(

@@ -49,6 +49,8 @@ export class Machine implements NodeView, Platform {
   diskFails = false;
   /** The machine has joined the cluster and has not been retired. */
   mayRun = true;
+  /** Another machine has been started with a copy of its disk. */
+  wasCloned = false;
   readonly #env: Environment;
   #running: Process | undefined;
   #armed: ArmedCrash | undefined;
@@ -132,6 +134,13 @@ export class Machine implements NodeView, Platform {
     running?.whenAwake(() => {
       running.host.submit({ kind: 'configure', policy: this.voteFile.read(policy), peers });
     });
+  }
+
+  /** The operator follows the advice in the log, and restarts the node once its copy is gone. */
+  reportedClone(): void {
+    const env = this.#env;
+    const ids = Array.from({ length: env.options.nodes }, (_, index) => env.idOf(index));
+    if (this.wasCloned && ids.filter((id) => id === this.id).length === 1) this.crash();
   }
 
   checkRollover(): void {

@@ -36,6 +36,8 @@ export interface Platform extends Hardware {
   now(): Now;
   /** Reloads the policy if another CA should issue now. */
   checkRollover(): void;
+  /** The process has stopped renewing its key, because a copy of it seems to be running. */
+  reportedClone(): void;
   /** The machine may crash the process here. */
   reached(boundary: Boundary): void;
   /** The process has stopped itself, after an input of the kind `occasion`. */
@@ -213,6 +215,7 @@ export class Process {
         done();
       },
       report: (outcome) => {
+        if (outcome === 'cloned') machine.reportedClone();
         if (outcome === 'renewed') env.mark('a restored node got another key', machine.index);
       },
     };
