@@ -16,7 +16,7 @@ export const auditLog = {
   jobs: {
     'flush-audit-backlog': {
       on: ['ready'],
-      run: (tx, page) => (flushBacklog(tx), { ...page, job: 'note-operators' }),
+      run: (tx) => void flushBacklog(tx),
     },
   },
   membershipChanged: audit,

@@ -9,12 +9,14 @@ import { auditedActions } from './audited-actions.ts';
 import { control } from './control.ts';
 import { convergence } from './convergence.ts';
 import { crl } from './crl.ts';
+import { crlEntries } from './crl-entries.ts';
 import { deletions } from './deletions.ts';
 import { disabledOperators } from './disabled-operators.ts';
 import { dots } from './dots.ts';
 import { durability } from './durability.ts';
 import { durableBeforeVisible } from './durable-before-visible.ts';
 import { firstContact } from './first-contact.ts';
+import { keyRotation } from './key-rotation.ts';
 import { lastWords } from './last-words.ts';
 import { leases } from './leases.ts';
 import { liveness } from './liveness.ts';
@@ -32,9 +34,11 @@ import { readYourWrites } from './read-your-writes.ts';
 import { refusals } from './refusals.ts';
 import { reportedKeys } from './reported-keys.ts';
 import { resurrection } from './resurrection.ts';
+import { rollover } from './rollover.ts';
 import { rules } from './rules.ts';
 import { sessions } from './sessions.ts';
 import { vector } from './vector.ts';
+import { wrongClock } from './wrong-clock.ts';
 
 export const CHECKERS: readonly CheckerFactory[] = [
   durability,
@@ -70,4 +74,8 @@ export const CHECKERS: readonly CheckerFactory[] = [
   reportedKeys,
   auditedActions,
   deletions,
+  crlEntries,
+  keyRotation,
+  wrongClock,
+  rollover,
 ];

@@ -3,7 +3,9 @@
 
 import type { Options } from '../plan/options.ts';
 import { quiet } from '../plan/options.ts';
+import { CLOCK } from './clock.ts';
 import { CLUSTER } from './cluster.ts';
+import { CRL } from './crl.ts';
 import { EXCHANGE } from './exchange.ts';
 import { GUARDS } from './guards.ts';
 import { HISTORY } from './history.ts';
@@ -12,6 +14,8 @@ import { LOG } from './log.ts';
 import { MEMBERS } from './members.ts';
 import type { Mutant } from './mutant.ts';
 import { PROTOCOL } from './protocol.ts';
+import { ROLLOVER } from './rollover.ts';
+import { ROTATION } from './rotation.ts';
 import { RULES } from './rules.ts';
 import { STORAGE } from './storage.ts';
 
@@ -26,6 +30,10 @@ export const MUTANTS: readonly Mutant[] = [
   ...GUARDS,
   ...LOG,
   ...RULES,
+  ...CRL,
+  ...ROTATION,
+  ...CLOCK,
+  ...ROLLOVER,
 ];
 
 /** Forty seconds of two busy nodes: what a defect does not need is left out of its world. */

@@ -246,6 +246,12 @@ export const OPTIONS = {
     swarm: [0, 0, 100, 20_000],
     about: 'Maximum clock drift.',
   },
+  clockCheck: {
+    default: 0,
+    min: 0,
+    max: 1,
+    about: 'Make a node reject clients while its clock is far from all the others.',
+  },
   clockJumpsPerHour: {
     default: 0,
     min: 0,
@@ -335,6 +341,12 @@ export const OPTIONS = {
     max: 100_000,
     swarm: [0, 0, 2, 10],
     about: 'Time between issuance log checkpoints; 0 disables the log.',
+  },
+  rekeySecs: {
+    default: 0,
+    min: 0,
+    max: 100_000_000,
+    about: 'When the CA gets a new key, which takes over two minutes later; 0 means never.',
   },
   archive: {
     default: 0,

@@ -7,6 +7,7 @@ import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { Answered } from '../../core/host/host.ts';
 import { Host, waitsForDisk } from '../../core/host/host.ts';
 import type { HostPorts } from '../../core/host/ports.ts';
+import { Rotation, type RotationPorts } from '../../core/host/rotation.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { Input } from '../../core/modules.ts';
 import type { Changes } from '../../core/runtime/commit-log.ts';
@@ -21,12 +22,13 @@ import { signLog } from './log-key.ts';
 import { type Message, overTheWire } from './message.ts';
 import { changesOf, type NodeKeys } from './node-keys.ts';
 import { Peers } from './peers.ts';
-import { Rotation } from './rotation.ts';
+import { ROLLOVER_CHECK_MS } from './rollover.ts';
 import { type Hardware, Storage } from './storage.ts';
 
 /** The duration of one turn of the event loop. */
 const TURN_US = 20;
 const CRL_US = 3000;
+export const WRONG_CLOCK = 'rejected a client because of a wrong clock';
 
 /** What a process needs from its machine. */
 export interface Platform extends Hardware {
@@ -35,6 +37,10 @@ export interface Platform extends Hardware {
   readonly descriptor: NodeDescriptor;
   keys: NodeKeys;
   now(): Now;
+  /** Reloads the policy if another CA should issue now. */
+  checkRollover(): void;
+  /** The process has stopped renewing its key, because a copy of it seems to be running. */
+  reportedClone(): void;
   /** The machine may crash the process here. */
   reached(boundary: Boundary): void;
   /** The process has stopped itself, after an input of the kind `occasion`. */
@@ -52,7 +58,7 @@ export class Process {
   readonly #storage: Storage;
   readonly #connections: Connections;
   readonly #peers: Peers;
-  readonly #rotation: Rotation;
+  readonly #rotation: Rotation<NodeKeys>;
   /** While the process is paused: the events that it handles when it resumes. */
   #missed: (() => void)[] | undefined;
   #lastInput = 'boot';
@@ -83,14 +89,7 @@ export class Process {
       beforeQueuedRead: () => this.isPaused || machine.reached({ at: 'visible', next: 'load' }),
     });
     this.#connections = new Connections(env, index, boot, this.host);
-    this.#rotation = new Rotation(
-      machine,
-      this.host,
-      `${env.nodeName(index)}-${boot}`,
-      (keys, done) => {
-        this.#storage.commit([changesOf(keys)], done, this.host.executor.fail);
-      },
-    );
+    this.#rotation = new Rotation(this.#rotationPorts(env, machine));
     this.#peers = new Peers(env, {
       index,
       boot,
@@ -99,9 +98,11 @@ export class Process {
       startTimer: this.#startTimer,
       descriptor: () => machine.descriptor,
       keys: () => machine.keys,
-      wallMs: () => machine.now().wallMs,
-      outdated: ({ madeMs }) => this.#replaceOutdatedKey(madeMs),
+      now: () => machine.now(),
+      // Waits for a turn, so that a crash during the rotation does not interrupt the handshake.
+      outdated: (later) => this.#later(TURN_US, () => this.#rotation.renew(later)),
     });
+    if (env.options.rekeySecs > 0) this.#watchRollover();
   }
 
   get isPaused(): boolean {
@@ -138,7 +139,8 @@ export class Process {
     const { call } = content;
     const respond = this.#connections.responder(from, call);
     const report: Answered<Result> = (result) => respond(result && responseOf(result));
-    if (content.kind === 'request') this.#connections.accept(content.web, respond, { call });
+    if (content.kind === 'request' && this.#rejectsClient()) respond(undefined);
+    else if (content.kind === 'request') this.#connections.accept(content.web, respond, { call });
     else if (content.kind === 'command') this.host.command(content.command, report);
     else if (content.kind === 'rotate') this.#rotation.run(report);
     else if (content.kind === 'hangup') this.#connections.hangUp(call);
@@ -152,6 +154,21 @@ export class Process {
     this.#storage.close();
     this.#peers.stop();
     this.#rotation.abort();
+  }
+
+  #watchRollover(): void {
+    this.#later(ROLLOVER_CHECK_MS * MS, () => {
+      this.#machine.checkRollover();
+      this.#watchRollover();
+    });
+  }
+
+  #rejectsClient(): boolean {
+    const { options, queue } = this.#env;
+    if (options.clockCheck === 0 || !this.#peers.clocks.fault(this.#machine.now())) return false;
+    const node = this.#machine.index;
+    this.#env.observe({ kind: 'note', atUs: queue.nowUs, node, client: -1, text: WRONG_CLOCK });
+    return true;
   }
 
   #ports(env: Environment, machine: Platform): HostPorts {
@@ -175,8 +192,8 @@ export class Process {
       },
       issue: (request) => env.build.issue(request, index),
       buildCrl: (order, done) => {
-        const der = env.buildCrl(index, order);
-        this.#later(CRL_US, () => done({ der }));
+        const built = env.buildCrl(index, order);
+        this.#later(CRL_US, () => done(built));
       },
       signLog,
       logFailed: (error) => {
@@ -201,14 +218,26 @@ export class Process {
     };
   }
 
-  /** Waits for a turn, so that a crash during the rotation does not interrupt the handshake. */
-  #replaceOutdatedKey(knownMs: number): void {
-    this.#later(TURN_US, () => {
-      this.#rotation.run((response) => {
-        if (!response?.ok) return;
-        this.#env.mark('a restored node got another key', this.#machine.index);
-      }, knownMs);
-    });
+  #rotationPorts(env: Environment, machine: Platform): RotationPorts<NodeKeys> {
+    let count = 0;
+    return {
+      command: (command, answered) => this.host.command(command, answered),
+      wallMs: () => machine.now().wallMs,
+      descriptor: () => machine.descriptor,
+      generate: (madeMs) => {
+        const present = `${env.nodeName(machine.index)}-${machine.boot}-${++count}`;
+        return { present, before: machine.keys.present, madeMs };
+      },
+      store: (keys, done) => this.#storage.commit([changesOf(keys)], done, this.host.executor.fail),
+      use: (keys, done) => {
+        machine.keys = keys;
+        done();
+      },
+      report: (outcome) => {
+        if (outcome === 'cloned') machine.reportedClone();
+        if (outcome === 'renewed') env.mark('a restored node got another key', machine.index);
+      },
+    };
   }
 
   readonly #startTimer: StartTimer = (delayMs, action) => this.#later(delayMs * MS, action);
