@@ -1,6 +1,6 @@
-// A checker asks one question about everything it observes. It is made anew for each run, keeps
-// what it needs incrementally, and tells the run of each broken promise with a story.
-// Invariant: a checker changes nothing in the world and draws nothing.
+// The checker interface. A checker tests one invariant against the observations of a run. It is
+// created for each run, keeps its state incrementally, and explains each violation it reports.
+// Invariant: a checker never changes the simulation or draws random numbers.
 
 import type { Observation, ObservationKind } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
@@ -8,16 +8,16 @@ import type { WorldView } from '../world/world.ts';
 export type Observed<K extends ObservationKind> = Extract<Observation, { kind: K }>;
 
 export interface Violation {
-  /** The broken promise as a sentence: "nothing acknowledged is lost". */
+  /** The violated invariant as a sentence: "nothing acknowledged is lost". */
   readonly promise: string;
   readonly checker: string;
   readonly nodes: readonly number[];
   readonly atUs: number;
-  /** How it came about, shortest telling, oldest first. */
+  /** A short explanation of how it happened, oldest event first. */
   readonly story: readonly string[];
 }
 
-/** A violation as a checker tells it; the run adds who and when. */
+/** A violation as a checker reports it; the run adds the checker's name and the time. */
 export interface Finding {
   readonly promise: string;
   readonly nodes: readonly number[];
@@ -26,21 +26,21 @@ export interface Finding {
 
 export interface Checker {
   readonly name: string;
-  /** Kinds of observations that `observe` wants to see; others are not shown to it. */
+  /** The kinds of observation that `observe` receives. */
   readonly watches: readonly ObservationKind[];
-  /** It takes what peers say to be true, so it cannot judge a world with a liar in it. */
+  /** The checker assumes honest peers, so it is skipped in runs with Byzantine nodes. */
   readonly believesPeers?: boolean;
   observe(observation: Observation, world: WorldView): Finding | undefined;
   /**
-   * In the liveness phase: why the world has not settled yet, or undefined when it has. Asked about
-   * twice in a virtual second; a reason that is still there at the bound is a liveness violation.
+   * Why the cluster has not settled yet, or undefined once it has. Polled about twice per virtual
+   * second in the liveness phase; a reason that remains at the deadline is a liveness violation.
    */
   unsettled?(world: WorldView): string | undefined;
-  /** Situations worth reaching that it has seen, with how often; asked once at the end. */
+  /** Coverage marks and their counts. Called once at the end. */
   marks?(): ReadonlyMap<string, number>;
-  /** Figures of the run, of which the smallest of a swarm is worth knowing; asked once at the end. */
+  /** Measurements whose minimum across a swarm is of interest. Called once at the end. */
   figures?(): ReadonlyMap<string, number>;
-  /** Asked once, when everything has settled or the bound is over. */
+  /** Called once, when everything has settled or the deadline has passed. */
   atEnd?(world: WorldView): readonly Finding[];
 }
 

@@ -1,5 +1,5 @@
-// What operators are told: joins each answer that leaves a node with the command it answers.
-// Invariant: an answer belongs to the process that took the command.
+// Pairs each command response that leaves a node with its command.
+// Invariant: a response belongs to the process that received the command.
 
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { Command } from '../../core/contract/input.ts';
@@ -14,7 +14,7 @@ export class CommandAnswers {
   /** By node and request. */
   readonly #open: Map<number, Command>[] = [];
 
-  /** The answer that becomes visible with this start, step or visible effect, if it is one. */
+  /** Tracks an observation, and returns the command response that it makes visible, if any. */
   see(observation: Observation): Told | undefined {
     switch (observation.kind) {
       case 'start':
@@ -32,7 +32,9 @@ export class CommandAnswers {
     }
   }
 
-  /** The answer that an effect is, once: where it becomes visible, or in the step that decides it. */
+  /**
+   * Pairs an effect with its command, only once: either when emitted or when it becomes visible.
+   */
   told(node: number, effect: Effect): Told | undefined {
     const open = this.#open[node];
     if (effect.kind !== 'respond' || open === undefined || open.size === 0) return undefined;

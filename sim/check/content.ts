@@ -1,6 +1,6 @@
-// What checkers ask of the contents of records: whether one version is at or above another, and
-// whether a missing record may be missing.
-// Invariant: the order is the lattices' own, not what a merge happens to do.
+// Record predicates that checkers share: whether one version is at least another, and whether a
+// record may have been swept.
+// Invariant: versions are compared by the lattice order, independently of the merge code.
 
 import { LIMITS } from '../../core/contract/limits.ts';
 import type { Record } from '../../core/crdt/record.ts';
@@ -10,7 +10,7 @@ import { EPOCH_MS, MS } from '../lib/clock.ts';
 
 type Fields = Record['fields'];
 
-/** The first field in which `now` is not at or above `before`; undefined when it is in all. */
+/** The first field in which `now` is not at least `before`; undefined if there is none. */
 export function lowered(kind: string, before: Fields, now: Fields): string | undefined {
   if (before === now) return undefined;
   if (isDeletable(kind) && now['deleted'] !== undefined) return undefined;
@@ -23,13 +23,13 @@ export function lowered(kind: string, before: Fields, now: Fields): string | und
   return undefined;
 }
 
-/** True when a record may have been swept by now, on a clock that is right. */
+/** Whether a record may have been swept by now, in true time. */
 export function mayBeSwept(record: Record, nowUs: number): boolean {
   const expiresMs = expiresMsOf(record);
   return expiresMs !== undefined && expiresMs + LIMITS.expiredRetentionMs <= trueMs(nowUs);
 }
 
-/** Unix milliseconds on a clock that is right. */
+/** True time in Unix milliseconds, without skew or drift. */
 export function trueMs(nowUs: number): number {
   return EPOCH_MS + Math.floor(nowUs / MS);
 }

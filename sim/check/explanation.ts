@@ -1,6 +1,6 @@
-// The shortest telling of how something came about: the last things that happened to one record,
-// nonce or node, each as a line, oldest first; and the reading of disks that checkers share.
-// Invariant: telling costs nothing until a promise is broken.
+// Explains a violation by listing the latest events for one record, nonce or node, oldest first.
+// Also holds the disk readers that checkers share.
+// Invariant: explanations cost nothing until an invariant is violated.
 
 import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import type { DiskView, Observation } from '../world/observation.ts';
@@ -9,19 +9,19 @@ import type { WorldView } from '../world/world.ts';
 const LINES = 12;
 const MAX_NAMES = 4096;
 
-/** Seconds since the world began, to the millisecond. */
+/** Seconds since the run began, to the millisecond. */
 export function timeText(atUs: number): string {
   const ms = Math.floor(atUs / 1000);
   return `${Math.floor(ms / 1000)}.${String(ms % 1000).padStart(3, '0')} s`;
 }
 
-/** What happened lately to anything with this id (a record's, a serial, a nonce), then `end`. */
+/** Recent events that involve this id (of a record, a serial or a nonce), then `end`. */
 export function storyOf(world: WorldView, id: string, end: string): readonly string[] {
   const found = world.recent((observation) => concerns(observation, id), LINES);
   return [...found.map((observation) => lineOf(observation, id)), end];
 }
 
-/** What happened lately to a node's process and disk, then `end`. */
+/** Recent events of a node's process and disk, then `end`. */
 export function nodeStory(world: WorldView, node: number, end: string): readonly string[] {
   const found = world.recent((observation) => {
     return isOfProcess(observation) && observation.node === node;
@@ -29,7 +29,7 @@ export function nodeStory(world: WorldView, node: number, end: string): readonly
   return [...found.map((observation) => lineOf(observation, '')), end];
 }
 
-/** A record with what matters of it: key, dot, rungs. */
+/** A summary of a record: key, dot and statuses. */
 export function recordText(record: Record): string {
   const rungs = Object.entries(record.fields).flatMap(([field, value]) => {
     return typeof value === 'string' ? [`${field}=${value}`] : [field];
@@ -37,37 +37,37 @@ export function recordText(record: Record): string {
   return `${keyText(record)} at ${record.dot.origin}:${record.dot.seq} (${rungs.join(' ')})`;
 }
 
-/** The own origin of whoever writes to this disk. */
+/** The origin of the node that writes to this disk. */
 export function originOf({ metadata }: DiskView): string | undefined {
   return metadata.get('replica/origin');
 }
 
-/** Up to which of an origin's events this disk says it has seen. */
+/** This disk's version vector entry for an origin. */
 export function seenOf({ metadata }: DiskView, origin: string): number {
   const isOwn = metadata.get('replica/origin') === origin;
   return Number(metadata.get(isOwn ? 'replica/seq' : seenName(origin)) ?? 0);
 }
 
-/** Names of metadata, so that they need not be put together for every look at a disk. */
+/** Cached metadata keys, to avoid building a string on every disk read. */
 const SEEN_NAMES = new Map<string, string>();
 
 function seenName(origin: string): string {
   let name = SEEN_NAMES.get(origin);
   if (name === undefined) {
     name = `replica/seen/${origin}`;
-    // Names of a world are few; those of many worlds after each other are not kept.
+    // One run has few origins; the limit stops growth across many runs.
     if (SEEN_NAMES.size >= MAX_NAMES) SEEN_NAMES.clear();
     SEEN_NAMES.set(origin, name);
   }
   return name;
 }
 
-/** Up to which of an origin's events something is on this disk, covered or not. */
+/** The highest sequence number of an origin on this disk, whether or not the vector covers it. */
 export function reachOf(disk: DiskView, origin: string): number {
   return Math.max(seenOf(disk, origin), Number(disk.metadata.get(`replica/ahead/${origin}`) ?? 0));
 }
 
-/** Every origin that this disk has seen, with the number of its last event seen. */
+/** The version vector stored on this disk. */
 export function vectorOfDisk({ metadata }: DiskView): ReadonlyMap<string, number> {
   const vector = new Map<string, number>();
   for (const [name, value] of metadata) {

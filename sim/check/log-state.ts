@@ -1,5 +1,5 @@
-// The issuance log as it lies on simulated disks, for the checkers of its promises.
-// Invariant: reads what is durable and nothing else.
+// Reads the issuance log from simulated disks, for the log checkers.
+// Invariant: reads only durable state.
 
 import type { Record } from '../../core/crdt/record.ts';
 import type { DurableVotes } from '../../core/issuance-log/issuance-log.ts';
@@ -11,7 +11,7 @@ import { type Batch, firstVotes, remembers, type Votes } from '../../core/issuan
 import type { Changes, DiskView } from '../world/observation.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
-/** `POLICY` of simulated nodes has one log. */
+/** The id of the only log in the simulated `POLICY`. */
 export const LOG = 'log';
 
 export interface Placed {
@@ -19,7 +19,7 @@ export interface Placed {
   readonly batch: Batch;
 }
 
-/** Batches that changes make part of the log. */
+/** The batches that these changes append to the log. */
 export function batchesIn(changes: readonly Changes[]): readonly Placed[] {
   return changes.flatMap(({ local = [] }) => local.flatMap((record) => batchOf(record) ?? []));
 }
@@ -29,7 +29,7 @@ function batchOf({ kind, id, fields }: Record): Placed | undefined {
   return { place: Number(id.slice(LOG.length + 1)), batch: fields as unknown as Batch };
 }
 
-/** What a voter has accepted, as changes write it down. */
+/** The batches that these changes record as accepted by a voter. */
 export function acceptedIn(changes: readonly Changes[]): readonly Placed[] {
   const votes = changes.flatMap(({ local = [] }) => {
     return local.flatMap(({ kind, fields }) => (kind === 'log.votes' ? votesOf({ fields }) : []));
@@ -43,7 +43,7 @@ function votesOf({ fields }: Pick<Record, 'fields'>): Votes {
   return fields['votes'] as unknown as Votes;
 }
 
-/** Equal texts, equal batches. */
+/** A canonical text for comparing batches. */
 export function batchText({ entries, voters }: Batch): string {
   return JSON.stringify([entries, voters]);
 }
@@ -61,14 +61,14 @@ export function tilesOn(disk: DiskView, sha256: Sha256): Tiles {
   return { sha256, read };
 }
 
-/** Nodes that have to keep the log. */
+/** The nodes configured to replicate the log. */
 export function keepersOf({ cluster }: WorldView): readonly NodeView[] {
   return cluster.filter(({ policy }) => policy.log !== undefined);
 }
 
 /**
- * Whether enough voters are there that know their votes: with a majority of them the log goes on, and
- * one that has forgotten can ask all others.
+ * Whether enough voters still know their votes for the log to grow: either a majority does, or a
+ * single voter with amnesia can recover its state from all the others.
  */
 export function canGrow(world: WorldView): boolean {
   const keepers = keepersOf(world);
@@ -94,13 +94,13 @@ export function canGrow(world: WorldView): boolean {
   );
 }
 
-/** The size of the log when a node went on alone: nobody else knows how it has voted up to there. */
+/** The log size at which a node became the sole voter. No peer knows its votes up to there. */
 function leftBy({ id, disk, voteFile, policy }: NodeView): number {
   const row = disk.get('log.votes', LOG)?.fields as DurableVotes | undefined;
   return leftAt(row ?? { voter: id, count: 0 }, voteFile.read(policy).log?.voteFile);
 }
 
-/** Then a node that works alone writes nothing, so that the newest database can still be put back. */
+/** If so, a single node stops writing, so that the newest database can still be restored. */
 function isOlderThanFile({ id, disk, voteFile, policy }: NodeView): boolean {
   const row = disk.get('log.votes', LOG)?.fields as DurableVotes | undefined;
   return hasLostVotes(row ?? { voter: id, count: 0 }, voteFile.read(policy).log?.voteFile);

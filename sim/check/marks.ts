@@ -1,7 +1,6 @@
-// Situations that a swarm has to reach, because a swarm that never got there has not tried what
-// they stand for: name → why. They come from the core (`mark` effects), from actors, and from
-// observations (situations.ts).
-// Invariant: every name here is marked by somebody.
+// Coverage marks: the situations that a swarm must reach, each with the reason it matters. They
+// come from the core (`mark` effects), from actors and from observations (situations.ts).
+// Invariant: every name here is marked somewhere.
 
 export const MARKS = {
   'records merged from a peer': 'nothing is replicated without it',

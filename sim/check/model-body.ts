@@ -1,6 +1,6 @@
-// What the body and headers of a right answer say: RFC 8555 §6.5 (nonces), §6.7 (problems), §7.1
-// (links and objects), against the records the node holds when it answers.
-// Invariant: reads only. Never here: which status is right (model.ts).
+// The reference model for response bodies and headers: RFC 8555 §6.5 (nonces), §6.7 (problems) and
+// §7.1 (links and objects), checked against the node's records at response time.
+// Read-only. The expected status is decided in model.ts.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { type Identifier, identifierKey, sortIdentifiers } from '../../core/contract/identifier.ts';
@@ -30,7 +30,7 @@ import { wrongCurrent, wrongRenewal, wrongWish } from './model-renewal.ts';
 import { speaksFor } from './model-rules.ts';
 import type { Shelf } from './model-types.ts';
 
-/** What is wrong with the form of an answer, whatever it says; undefined when nothing is. */
+/** Describes a defect in the form of any response; undefined if there is none. */
 export function wrongForm(web: WebRequest, response: WebResponse): string | undefined {
   const isBusy = response.status === 503;
   const nonce = headerOf(response, 'Replay-Nonce');
@@ -44,7 +44,7 @@ export function wrongForm(web: WebRequest, response: WebResponse): string | unde
   return response.status >= 400 ? wrongProblem(response) : undefined;
 }
 
-/** What is wrong with what a good answer says; undefined when nothing is. */
+/** Describes a defect in the body of a successful response; undefined if there is none. */
 export function wrongBody(
   facts: RequestFacts,
   response: WebResponse,
@@ -99,7 +99,7 @@ function wrongAccount(body: JsonObject, id: string, shelf: Shelf): string | unde
   return sameJson(body['contact'] ?? [], contact) ? undefined : 'other contacts';
 }
 
-/** §7.4: an order names what was asked for, with an authorization of the account for each. */
+/** §7.4: an order lists the requested names, each with an authorization of the same account. */
 function wrongNewOrder(facts: RequestFacts, body: JsonObject, shelf: Shelf): string | undefined {
   const asked = facts.payload!['identifiers'] as unknown as readonly Identifier[];
   const { notAfter, notBefore, profile } = facts.payload!;
@@ -122,7 +122,7 @@ function wrongNewOrder(facts: RequestFacts, body: JsonObject, shelf: Shelf): str
   return bare && `no authorization for ${bare.value}`;
 }
 
-/** The CSR was taken, perhaps long before this answer. */
+/** Checks the accepted CSR, which may have arrived long before this response. */
 function wrongFinalization({ ids, inner }: RequestFacts, shelf: Shelf): string | undefined {
   const order = shelf.get('order', ids[0]!);
   const isRight = order !== undefined && isCertifiable(inner, order, shelf);
@@ -136,7 +136,7 @@ function wrongOrder(body: JsonObject, shelf: Shelf, nowMs: number): string | und
   const shownStatus = order.fields['canceled'] === undefined ? status : 'canceled';
   if (body['status'] !== shownStatus) return `status ${body['status']} instead of ${status}`;
   const ids = (body['authorizations'] as readonly string[]).map(idOf);
-  // One can be good for several names.
+  // One authorization can cover several names.
   if (ids.join() !== [...new Set(orderSpec(order).authorizations)].join())
     return 'other authorizations';
   if (body['replaces'] !== orderSpec(order).replaces) return `replaces ${body['replaces']}`;
@@ -150,12 +150,12 @@ function wrongOrder(body: JsonObject, shelf: Shelf, nowMs: number): string | und
   return status === 'valid' ? wrongTerms(order, shelf) : undefined;
 }
 
-/** A certificate lasts as long as its profile said when it was ordered, less a second at its end. */
+/** A certificate has the validity that its profile had at order time, or one second less. */
 function wrongTerms(order: Record, shelf: Shelf): string | undefined {
   const { terms, profile } = orderSpec(order);
   const serial = String(registerMember(order, 'certificate', 'serial'));
   const certificate = shelf.get('certificate', serial);
-  // What is for mail has terms as well, and ends when it was asked to.
+  // Email orders have terms too, but no profile, and expire at the requested time.
   if (profile === undefined || certificate?.fields['made'] === undefined) return undefined;
   const { notBeforeMs, notAfterMs } = certificateSpec(certificate);
   const missingMs = terms!.validityMs - (notAfterMs - notBeforeMs);
@@ -192,7 +192,7 @@ function wrongChallenge(body: JsonObject, facts: RequestFacts, shelf: Shelf): st
   return body['status'] === status ? undefined : `${body['status']} instead of ${status}`;
 }
 
-/** Clients poll while a challenge is pending, so it stays so until it is decided. */
+/** Clients poll while a challenge is pending, so it is shown as pending until it is decided. */
 function shownStatus(record: Record, type: ChallengeType): string {
   const status = challengeStatus(record, type);
   return status === 'processing' ? 'pending' : status;
@@ -214,7 +214,7 @@ function wrongList(body: JsonObject, facts: RequestFacts, shelf: Shelf): string 
   return odd && `order ${odd}, which is not the account's`;
 }
 
-/** RFC 9773 §4.2: within the lifetime, but over already for what is revoked or recalled. */
+/** RFC 9773 §4.2: the window is within the validity, or in the past if revoked or recalled. */
 function wrongWindow(
   body: JsonObject,
   facts: RequestFacts,

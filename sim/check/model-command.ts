@@ -1,6 +1,6 @@
-// What a correct CA would have answered an operator, given the records its node holds: it does what
-// it is asked, once, and says what stands then. Written from what docs/operators.md promises.
-// Invariant: reads only. Never here: which acts happen (sim/actor/operator-acts.ts).
+// The reference model for admin commands: given a node's records, a command takes effect once and
+// the response reports the resulting state. Written from docs/operators.md.
+// Read-only. The commands are chosen in sim/actor/operator-acts.ts.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { CaCommand } from '../../core/contract/input.ts';
@@ -14,7 +14,7 @@ import { aboutOf } from '../actor/operator-acts.ts';
 import { accountStatusOf } from './model.ts';
 import type { NodeShelf } from './model-store.ts';
 
-/** The status after a command, and the one that says it is still to be done. */
+/** The status after (`done`) and before (`open`) each command. */
 const STATUS = {
   revoke: { done: 'revoked', open: 'valid' },
   deactivate: { done: 'deactivated', open: 'valid' },
@@ -22,9 +22,9 @@ const STATUS = {
 } as const;
 
 /**
- * What is wrong with an answer; undefined when nothing is. `isNew`: the command came in this very
- * step; one that waited may have been overtaken by what others had done. `isConfigured`: the node's
- * configuration has the key that is to be withdrawn.
+ * Describes a defect in a response; undefined if there is none.
+ * `isNew`: the command arrived in this step; one that waited may have been overtaken by others.
+ * `isConfigured`: the EAB key to revoke is in the node's configuration.
  */
 export function wrongCommandAnswer(
   command: CaCommand,
@@ -56,7 +56,7 @@ export function wrongCommandAnswer(
   };
   const isOff = command.kind === 'revoke' && isRecalledNoMore(command, before ?? now, shelf);
   if (isOff) return body['changed'] === false ? undefined : 'revoked for a recall that is off';
-  // An account that has lost its external account key can do no less than nothing.
+  // An account that lost its EAB key is already revoked, which outranks deactivated.
   if (statusOf(now) !== done && statusOf(now) !== 'revoked')
     return `200, and it is ${statusOf(now)}`;
   if (body['status'] !== statusOf(now)) return `status ${body['status']}`;
@@ -76,7 +76,7 @@ export function wrongCommandAnswer(
   return isOther ? `reason ${String(reason)} was not asked for` : undefined;
 }
 
-/** A certificate is revoked for a recall only while that stands as it was read, and was not ended. */
+/** Whether the recall behind a revocation has ended, or has changed since it was read. */
 function isRecalledNoMore(
   { recall }: Extract<CaCommand, { kind: 'revoke' }>,
   certificate: Record,

@@ -1,5 +1,5 @@
-// What a correct CA says of an order: how it stands (RFC 8555 §7.1.6), and what has come of its CSR.
-// Invariant and never here: see model.ts.
+// The reference model for orders: their status (RFC 8555 §7.1.6) and the outcome of finalization.
+// The rules in model.ts apply.
 
 import type { Record } from '../../core/crdt/record.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
@@ -11,13 +11,13 @@ import {
 } from '../../core/object/records.ts';
 import type { Shelf, StatusText } from './model-types.ts';
 
-/** The status of an order by its own state and its authorizations' (§7.1.6). */
+/** An order's status, derived from its own state and its authorizations (§7.1.6). */
 export function statusOf(shelf: Shelf, order: Record, nowMs: number): string {
   const stored = storedStatus(order, 'status');
   if (stored !== 'pending') return stored;
   const { expiresMs, createdMs, authorizations } = orderSpec(order);
   if (expiresMs <= nowMs) return 'invalid';
-  // One that is not here has yet to come, unless it can have been removed by now.
+  // A missing authorization has not replicated yet, unless it is old enough to have been swept.
   const missing = createdMs + DAY_MS > nowMs ? 'pending' : 'expired';
   const statuses = authorizations.map((id) => {
     const authorization = shelf.get('authorization', id);
@@ -28,12 +28,12 @@ export function statusOf(shelf: Shelf, order: Record, nowMs: number): string {
   return isOpen ? 'pending' : 'invalid';
 }
 
-/** What came of a CSR: of one that the CA has refused, the reason. */
+/** The valid responses once a CSR was accepted: success, or the reason that issuance failed. */
 export function resultsOf(order: Record): readonly StatusText[] {
   if (storedStatus(order, 'status') !== 'invalid') return ['200'];
   const type = String(registerMember(order, 'error', 'type'));
   const status = registerMember(order, 'error', 'status');
   const result = `${status} ${type.slice(type.lastIndexOf(':') + 1)}`;
-  // Said once: a client that repeats its request is shown the order.
+  // A 500 is returned once; a client that retries gets the order.
   return status === 500 ? [result, '200'] : [result];
 }

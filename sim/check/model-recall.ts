@@ -1,6 +1,6 @@
-// What a correct CA answers to who recalls certificates, given the records its node holds: each of them
-// that is still good has the recall from then on, or has it no more.
-// Invariant and never here: see model-command.ts.
+// The reference model for recall commands: given a node's records, each named certificate that is
+// still valid gains the recall, or loses it when the recall ends.
+// The rules in model-command.ts apply.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { RecallCommand } from '../../core/contract/input.ts';
@@ -10,7 +10,7 @@ import { recallOf, replacedMsOf } from '../../core/revocation/recall.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
 import type { NodeShelf } from './model-store.ts';
 
-/** What is wrong with an answer; undefined when nothing is. */
+/** Describes a defect in a response; undefined if there is none. */
 export function wrongRecallAnswer(
   command: RecallCommand,
   response: WebResponse,
@@ -36,7 +36,7 @@ export function wrongRecallAnswer(
   return odd && `200, and nothing was done to ${odd.id}`;
 }
 
-/** There is something left to renew, or to revoke. */
+/** Whether a certificate is unexpired and unrevoked, so that it can still be renewed or revoked. */
 function isCurrent(record: Record, nowMs: number): boolean {
   if (record.fields['made'] === undefined || storedStatus(record, 'status') === 'revoked')
     return false;
@@ -47,14 +47,14 @@ function nameOf(command: RecallCommand): string {
   return command.kind === 'note-replaced' ? '' : command.recall;
 }
 
-/** `end`: where it stands that a recall of this name was ended before. */
+/** `end` is the record of an earlier recall of this name having ended, if there is one. */
 function isDone(command: RecallCommand, record: Record, end: Record | undefined): boolean {
   const recall = recallOf(record);
   switch (command.kind) {
     case 'recall':
       return recall?.id === command.recall && recall.reason === command.reason;
     case 'end-recall':
-      // What is left of one that was ended: another of its name can have begun since.
+      // When cleaning up an ended recall, a newer recall of the same name must survive.
       return (
         recall?.id !== command.recall ||
         (!command.isWhole && end !== undefined && recall.atMs > Number(end.fields['over']))

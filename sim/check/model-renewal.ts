@@ -1,5 +1,5 @@
-// What a correct CA answers where certificates are renewed without being asked, written from RFC 8739.
-// Invariant and never here: see model.ts.
+// The reference model for STAR (auto-renewal) orders, written from RFC 8739.
+// The rules in model.ts apply.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import type { Record } from '../../core/crdt/record.ts';
@@ -12,7 +12,7 @@ import { serialIn } from '../actor/serial-number.ts';
 import { POLICY } from '../world/build.ts';
 import type { Shelf, StatusText } from './model-types.ts';
 
-/** §3.1.1, §3.2: the clock of the node counts; and the CA signs for so long at most. */
+/** §3.1.1, §3.2: checks auto-renewal terms against the node's clock and the CA's max validity. */
 export function isRenewable(wish: Json | undefined, nowMs: number): boolean {
   if (wish === undefined) return true;
   const { lifetime, ...times } = wish as JsonObject;
@@ -21,13 +21,13 @@ export function isRenewable(wish: Json | undefined, nowMs: number): boolean {
   const endMs = parseTime(String(times['end-date']));
   const { minLifetimeMs, maxDurationMs } = POLICY.autoRenewal!;
   const { validityMs } = POLICY.cas[0];
-  // §3.3: the next one is there when half of the lifetime is over.
+  // §3.3: the next certificate must be available halfway through the lifetime.
   const isLong = lifetimeMs * 1.5 > validityMs || startMs > nowMs + validityMs;
   if (endMs === undefined || lifetimeMs < minLifetimeMs || isLong) return false;
   return endMs > Math.max(startMs, nowMs) && endMs <= startMs + maxDurationMs + CLOCK_GRACE_MS;
 }
 
-/** A look at an order, or its end (§3.1.2). */
+/** The outcome of fetching or canceling an order (§3.1.2). */
 export function cancellation({ payload }: RequestFacts, order: Record): StatusText {
   if (payload === undefined) return '200';
   if (orderSpec(order).autoRenewal === undefined) return '400 malformed';
@@ -36,7 +36,7 @@ export function cancellation({ payload }: RequestFacts, order: Record): StatusTe
   return isOpen ? '200' : '400 autoRenewalCancellationInvalid';
 }
 
-/** §3.3, §3.4; `isGone`: the account that ordered it is no longer valid. */
+/** Fetching a STAR certificate (§3.3, §3.4). `isGone`: the order's account is no longer valid. */
 export function subscription(
   { account, nonce }: RequestFacts,
   order: Record | undefined,
@@ -53,7 +53,7 @@ export function subscription(
   if (isClosed) return ['405 malformed'];
   if (storedStatus(order, 'status') !== 'valid') return ['403 orderNotReady'];
   if (isGone) return ['403 autoRenewalCanceled'];
-  // The CA can have refused the next one: for CAA, a key that was reported, or a name that was closed.
+  // Renewal may have failed because of CAA, a compromised key or a name that is now forbidden.
   return [
     '200',
     '403 caa',
@@ -64,7 +64,7 @@ export function subscription(
   ];
 }
 
-/** What an order shows of it. */
+/** Checks the auto-renewal members of an order. */
 export function wrongRenewal(body: JsonObject, order: Record, status: string): string | undefined {
   const { autoRenewal } = orderSpec(order);
   const isShown = body['auto-renewal'] !== undefined;
@@ -73,15 +73,15 @@ export function wrongRenewal(body: JsonObject, order: Record, status: string): s
   return hasPlace === (isShown && status === 'valid') ? undefined : 'a wrong star-certificate';
 }
 
-/** Whether what a new order shows is what was asked for. */
+/** Checks that a new order echoes the requested auto-renewal terms. */
 export function wrongWish(payload: JsonObject, body: JsonObject): string | undefined {
   const [asked, shown] = [payload['auto-renewal'] ?? null, body['auto-renewal'] ?? null];
   return sameJson(asked, shown) ? undefined : 'another auto-renewal than was asked for';
 }
 
 /**
- * §3.3: it is of this order, and in force; the first one, and what takes its place, can be of a node whose
- * clock is ahead.
+ * §3.3: the certificate belongs to this order and is currently valid. The first one, or its
+ * replacement, may start in the future if it came from a node whose clock is ahead.
  */
 export function wrongCurrent(
   body: string,

@@ -1,6 +1,6 @@
-// What a correct CA refuses where an operator has made rules, written from docs/configuration.md, and what
-// an authorization is good for where domains speak for the names below them (RFC 9444).
-// Invariant and never here: see model.ts; how many orders are too many, rates.ts says.
+// The reference model for the issuance policy, written from docs/configuration.md, and for the
+// names that a subdomain authorization covers (RFC 9444).
+// The rules in model.ts apply. Rate limits are checked in sim/invariant/rules.ts.
 
 import { type Identifier, identifierKey } from '../../core/contract/identifier.ts';
 import type { Rules } from '../../core/contract/rules.ts';
@@ -10,37 +10,37 @@ import { authorizationSpec, orderSpec, registerMember } from '../../core/object/
 import { KEYED } from '../world/profiles.ts';
 import type { Shelf, StatusText } from './model-types.ts';
 
-/** A name as an order asks for it. */
+/** An identifier as it appears in a new-order request. */
 export interface Wish extends Identifier {
   readonly ancestorDomain?: string;
 }
 
-/** What is wrong with the names of an order; undefined when nothing is. */
+/** The valid errors for an order's names; undefined if the names are acceptable. */
 export function refusedNames(
   shelf: Shelf,
   account: string,
   profile: Json | undefined,
   names: readonly Wish[],
 ): readonly StatusText[] | undefined {
-  // §4.3: the name is below that domain.
+  // RFC 9444 §4.3: the name must be a subdomain of its ancestorDomain.
   const isLost = names.some(({ value, ancestorDomain: domain }) => {
     return domain !== undefined && !value.endsWith(`.${domain}`);
   });
   if (isLost) return ['400 malformed', '400 rejectedIdentifier'];
   if (!names.every((name) => mayOrder(shelf, account, name))) return ['400 rejectedIdentifier'];
-  // That profile is for hosts with a name.
+  // This profile allows only DNS names.
   const isOdd = profile === KEYED && names.some(({ type }) => type !== 'dns');
-  // And none of them is for mail.
+  // No profile allows email addresses.
   const isForMail = profile !== undefined && names.some(({ type }) => type === 'email');
   return isOdd || isForMail ? ['400 invalidProfile'] : undefined;
 }
 
-/** No hour has room for an order that needs more mails than are sent within one. */
+/** Whether an order needs more challenge emails than the hourly limit could ever allow. */
 export function isTooMuchMail({ policy }: Shelf, names: readonly Identifier[]): boolean {
   return names.filter(({ type }) => type === 'email').length > policy.mail!.mailsPerAccountHour;
 }
 
-/** What the closest rules permit is permitted, and what any rules exclude is not. */
+/** The most specific permitted list applies, and so does every excluded list. */
 export function mayOrder(
   shelf: Pick<Shelf, 'policy' | 'get'>,
   account: string,
@@ -65,12 +65,12 @@ export function isClosedNow(shelf: Pick<Shelf, 'policy' | 'get'>, order: Record)
   return identifiers.some((name) => !mayOrder(shelf, account, name));
 }
 
-/** Where orders are counted there may be too many of them. */
+/** The extra outcome that is possible when rate limits are configured. */
 export function crowded({ policy }: Shelf): readonly StatusText[] {
   return policy.rules?.ordersPerHour === undefined ? [] : ['429 rateLimited'];
 }
 
-/** A profile can be for some kinds of keys. */
+/** A profile can restrict key types. */
 export function isWantedKey(order: Record, keyType: string = 'ec:P-256'): boolean {
   return orderSpec(order).terms?.keyTypes?.includes(keyType) !== false;
 }

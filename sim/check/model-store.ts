@@ -1,7 +1,7 @@
-// The records of one node as its core has them, durable or not: rebuilt from what its steps
-// persist, and from its disk at each start. Remembers for one answer what the last persist
-// replaced, so that an answer can be judged by what was there before it.
-// Invariant: a function of the node's disk and its effects.
+// The model's copy of one node's records, durable or not: loaded from disk at each start and
+// updated by each persist. It keeps what the last persist replaced, so that a response can be
+// checked against the state before it.
+// Invariant: a function of the node's disk and effects.
 
 import type { Policy } from '../../core/contract/policy.ts';
 import { valueOf } from '../../core/crdt/lattice.ts';
@@ -17,14 +17,14 @@ import { POLICY } from '../world/build.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { Shelf } from './model-types.ts';
 
-/** Which account a key has made, by the key's thumbprint: its id follows from that, on every node. */
+/** By key thumbprint, the account that the key created. Its id is the same on every node. */
 export type Origins = Map<string, string>;
 
 export class NodeShelf implements Shelf {
   policy: Policy;
   readonly #origins: Origins;
   readonly #rows = new Map<string, Record>();
-  /** What the last persist replaced, while it is to be judged by what was before. */
+  /** The records that the last persist replaced, kept until `settle`. */
   #before = new Map<string, Record | undefined>();
   #looksBack = false;
   readonly #accounts = new Map<string, Set<string>>();
@@ -32,7 +32,7 @@ export class NodeShelf implements Shelf {
   readonly #valid = new Map<string, Set<string>>();
   readonly #replacing = new Map<string, Set<string>>();
 
-  /** `origins`: what the shelves of all nodes have come to know. */
+  /** `origins` is shared by the stores of all nodes. */
   constructor(disk: DiskView, origins: Origins, policy: Policy = POLICY) {
     this.policy = policy;
     this.#origins = origins;
@@ -65,7 +65,7 @@ export class NodeShelf implements Shelf {
     return [...(this.#replacing.get(serial) ?? [])].flatMap((id) => this.get('order', id) ?? []);
   }
 
-  /** One persist effect. */
+  /** Applies one persist effect. */
   apply(records: readonly Record[], forget: readonly RecordKey[]): void {
     this.#before = new Map();
     for (const record of records) {
@@ -78,12 +78,12 @@ export class NodeShelf implements Shelf {
     }
   }
 
-  /** What the last persist did is history from here on. */
+  /** Discards the state from before the last persist. */
   settle(): void {
     if (this.#before.size > 0) this.#before = new Map();
   }
 
-  /** Judges by what was there before the last persist. */
+  /** Runs `judge` against the state before the last persist. */
   lookingBack<T>(judge: () => T): T {
     this.#looksBack = true;
     const result = judge();
@@ -94,7 +94,7 @@ export class NodeShelf implements Shelf {
   #put(record: Record): void {
     this.#rows.set(keyText(record), record);
     if (record.kind === 'account') this.#putKey(record);
-    // The account may have had it only between two versions that came here.
+    // The account may have held this key only in a version that this node never received.
     if (record.kind === 'key') {
       add(this.#accounts, record.id, String(valueOf(record.fields['account'])));
     }

@@ -1,6 +1,6 @@
-// What a correct core answers its own server, given the records it holds: what it was to write down
-// stands there, and what it shows is what stands there.
-// Invariant and never here: see model-command.ts.
+// The reference model for the server's internal commands: writes appear in the node's records, and
+// reads match those records.
+// The rules in model-command.ts apply.
 
 import { caFileIn } from '../../core/ca/files.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';
@@ -10,7 +10,7 @@ import { bodyOf } from '../actor/exchange-facts.ts';
 import type { TaskCommand } from '../actor/server-tasks.ts';
 import type { NodeShelf } from './model-store.ts';
 
-/** What is wrong with an answer; undefined when nothing is. */
+/** Describes a defect in a response; undefined if there is none. */
 export function wrongTaskAnswer(
   command: TaskCommand,
   response: WebResponse,
@@ -47,7 +47,7 @@ const STANDS: { readonly [kind: string]: Stands } = {
   operators: (_, { operators }, shelf) => {
     return (operators as readonly JsonObject[]).every(({ id, status }) => {
       const record = shelf.get('operator', String(id));
-      // The list is as old as its load, and he can have been disabled or deleted since.
+      // The operator may have been disabled or deleted since the list was loaded.
       if (record?.fields['deleted'] !== undefined) return true;
       return (
         record !== undefined && (status === 'active' || storedStatus(record, 'status') === status)

@@ -3,18 +3,18 @@
 import type { Policy } from '../../core/contract/policy.ts';
 import type { Record } from '../../core/crdt/record.ts';
 
-/** The records of one node at one moment. */
+/** One node's records at a point in time. */
 export interface Shelf {
-  /** What the operator of this node has decided, by now. */
+  /** The node's current policy. */
   readonly policy: Policy;
   get(kind: string, id: string): Record | undefined;
   /** Accounts that have or had a key, by its thumbprint. */
   accountsOf(thumbprint: string): readonly string[];
-  /** Accounts that an external account key was used for. */
+  /** Accounts registered with an EAB key. */
   accountsBoundTo(kid: string): readonly string[];
   /** Valid authorizations of an account. */
   authorizationsOf(account: string): readonly Record[];
-  /** Orders that say that they replace the certificate with this serial number. */
+  /** Orders that claim to replace the certificate with this serial number. */
   ordersReplacing(serial: string): readonly Record[];
 }
 

@@ -1,8 +1,8 @@
-// What a correct CA would have answered: for each request and the records its node holds at that
-// moment, the outcome that RFC 8555 leaves. It is written from the RFC and knows nothing of how the
-// core works; it reads records, never calls handlers.
-// Invariant: for one request and one state the set of right outcomes is fixed. Never here: nonces
-// (nonce-single-use.ts), bodies (model-body.ts), where records come from.
+// The reference model: the outcomes that RFC 8555 allows for a request, given its node's records.
+// It is written from the RFC, independently of the core: it reads records and never calls handlers.
+// Invariant: a request and a state determine the set of valid outcomes.
+// Nonces are checked in sim/invariant/nonce-single-use.ts and bodies in model-body.ts. Where the
+// records come from is not the model's concern.
 
 import { SERVER } from '../../core/ca/own-certificate.ts';
 import { type Identifier, identifierKey, sortIdentifiers } from '../../core/contract/identifier.ts';
@@ -53,7 +53,7 @@ const BENT: { readonly [B in Bend]: StatusText } = {
   kid: '400 accountDoesNotExist',
 };
 
-/** The outcomes that are right before the request is carried out; badNonce is judged elsewhere. */
+/** The valid outcomes, given the state before the request. badNonce is checked elsewhere. */
 export function outcomesOf(
   facts: RequestFacts,
   shelf: Shelf,
@@ -66,7 +66,7 @@ export function outcomesOf(
   return rule === undefined ? ANY : rule(facts, shelf, nowMs);
 }
 
-/** What is wrong with a request before it gets to its resource (§6.2–6.5): any of it may be said. */
+/** Errors found before a request reaches its resource (§6.2–6.5). Any of them is valid. */
 function refusalsOf(facts: RequestFacts, shelf: Shelf): readonly StatusText[] {
   const { bend, account, thumbprint } = facts;
   const holder = account === undefined ? undefined : shelf.get('account', account);
@@ -97,14 +97,14 @@ const RULES: { readonly [route: string]: Rule } = {
     const holder = order && shelf.get('account', orderSpec(order).account);
     const isGone = holder !== undefined && accountStatusOf(shelf, holder) !== 'valid';
     const right = subscription(facts, order, isGone, nowMs);
-    // A name can have been closed meanwhile; the certificate that is there may still be had.
+    // A name may have been forbidden since; the existing certificate may still be served.
     const isClosed = order !== undefined && isClosedNow(shelf, order);
     return right.includes('200') && isClosed ? [...right, '403 rejectedIdentifier'] : right;
   },
   finalize: (facts, shelf, nowMs) => {
     return owned(facts, shelf, 'order', (order) => finalization(facts, shelf, order, nowMs));
   },
-  // §7.4.1, also where the server hands out one that it has.
+  // §7.4.1, even if the server returns an existing authorization.
   'new-authz': ({ payload, account }, shelf) => {
     const name = payload!['identifier'] as unknown as Identifier;
     const isWildcard = name.value.startsWith('*.');
@@ -154,27 +154,27 @@ function registration(
   return [...full, shelf.policy.externalAccountRequired ? '403 externalAccountRequired' : '201'];
 }
 
-/** §7.3.4: an external account key is good for one account, unless it is one for all. */
+/** §7.3.4: an EAB key binds one account, unless it is shared. */
 function binding(kid: string, isForged: boolean, shelf: Shelf): readonly StatusText[] {
   const record = shelf.get('eab', kid);
   const isWithdrawn = record !== undefined && storedStatus(record, 'status') === 'revoked';
   const isKnown = POLICY.eabKeys.has(kid) || record?.fields['secret'] !== undefined;
-  // Clients have the original secrets, so a key whose secret has changed in any file is of no use.
+  // Clients have the original secrets, so a key whose secret changed in any config is unusable.
   const isChanged = String(shelf.policy.eabKeys.get(kid)) !== String(POLICY.eabKeys.get(kid));
   const isDisabled = isChanged || agreedFingerprint(entriesOf(record)) === REMOVED;
   if (!isKnown || isForged || isWithdrawn || isDisabled) return ['403 unauthorized'];
   if (POLICY.sharedEabKeys?.has(kid) || isForMany(record)) return ['201'];
   if (shelf.accountsBoundTo(kid).length > 0) return ['403 unauthorized'];
-  // That it was used is known, but not by whom: it may have been this very key.
+  // The key is known to be used, but its account is missing and may be this very one.
   return record?.fields['used'] === undefined ? ['201'] : ['201', '403 unauthorized'];
 }
 
-/** A key that was made for any number of accounts while the CA ran. */
+/** Whether this is a shared EAB key created at runtime. */
 function isForMany(key: Record | undefined): boolean {
   return key !== undefined && registerMember(key, 'made', 'isShared') === true;
 }
 
-/** Of two accounts that one external account key was used for, the later one is good for nothing. */
+/** If two accounts used the same single-use EAB key, the later one counts as revoked. */
 export function accountStatusOf(shelf: Pick<Shelf, 'get'>, account: Record): string {
   const kid = registerMember(account, 'eab', 'kid');
   const isShared = registerMember(account, 'eab', 'isShared') === true;
@@ -183,7 +183,7 @@ export function accountStatusOf(shelf: Pick<Shelf, 'get'>, account: Record): str
   return user === undefined || user === account.id ? storedStatus(account, 'status') : 'revoked';
 }
 
-/** RFC 9773 §5: one certificate is replaced by one order, of its account, for one of its names. */
+/** RFC 9773 §5: a certificate is replaced by one order, with its account and a shared name. */
 function ordering(
   { payload, account }: RequestFacts,
   shelf: Shelf,
@@ -217,19 +217,19 @@ function replacing(
   if (made?.account !== account || !isShared) return ['400 malformed'];
   const orders = shelf.ordersReplacing(record!.id);
   const open = orders.filter((order) => statusOf(shelf, order, nowMs) !== 'invalid');
-  // The order that did it may be gone by now.
+  // The replacing order may have been swept by now.
   if (record!.fields['replaced'] !== undefined) return ['409 alreadyReplaced'];
   if (open.length === 0) return ['201'];
-  // Of two orders that did not know of each other only the later one counts until one is issued.
+  // Of two concurrent orders, only the later one counts until one of them is issued.
   return orders.length === 1 ? ['409 alreadyReplaced'] : ['409 alreadyReplaced', '201'];
 }
 
-/** A profile can be for some external account keys alone. */
+/** A profile can be restricted to certain EAB keys. */
 function isAdmitted(shelf: Shelf, account: string): boolean {
   return ADMITTED.includes(String(registerMember(shelf.get('account', account)!, 'eab', 'kid')));
 }
 
-/** §7.4: a certificate ends when it was asked to, or there is none. */
+/** §7.4: the CA must honor the requested notAfter or reject the order. */
 function isPeriod(notAfter: Json | undefined, nowMs: number): boolean {
   const endMs = parseTime(String(notAfter));
   const maxMs = nowMs + POLICY.cas[0].validityMs + CLOCK_GRACE_MS;
@@ -261,7 +261,7 @@ const MADE = {
   certificate: certificateSpec,
 } as const;
 
-/** §7.4: only an order that is ready takes a CSR, and only one. */
+/** §7.4: only a ready order accepts a CSR, and only one. */
 function finalization(
   { payload, inner }: RequestFacts,
   shelf: Shelf,
@@ -272,14 +272,14 @@ function finalization(
   if (registerMember(order, 'csr', 'csr') === payload?.['csr']) return resultsOf(order);
   if (status !== 'ready') return ['403 orderNotReady'];
   if (!isLasting(shelf, order)) return ['403 unauthorized'];
-  // One that is ready takes the CSR first, and answers when that has led to something.
+  // A ready order accepts a good CSR and responds later, when issuance has a result.
   const isStolen = shelf.get('compromised-key', inner?.key?.spkiHash ?? '') !== undefined;
   const badCsr = isCertifiable(inner, order, shelf) && !isStolen ? [] : ['400 badCSR'];
-  // The rules count as they are now, not as they were when the order was placed.
+  // The current policy applies, not the one at order time.
   return isClosedNow(shelf, order) ? [...badCsr, '403 rejectedIdentifier'] : badCsr;
 }
 
-/** dns-persist-01, §4.1: an order that renews itself ends before the records that prove its names. */
+/** dns-persist-01 §4.1: a STAR order must not outlast the DNS records that validated it. */
 function isLasting(shelf: Shelf, order: Record): boolean {
   const { authorizations, autoRenewal } = orderSpec(order);
   return authorizations.every((id) => {
@@ -302,7 +302,7 @@ export function isCertifiable(inner: Inner | undefined, order: Record, shelf: Sh
   return sortIdentifiers(names).map(identifierKey).join() === wanted.join();
 }
 
-/** Whether the device that an order names has vouched for this key, as far as that can still be seen. */
+/** Whether the order's device attested this key, as far as the remaining authorizations show. */
 function isAttested(order: Record, spkiHash: string, shelf: Shelf): boolean {
   return orderSpec(order).authorizations.every((id) => {
     const proof = shelf.get('authorization', id);
@@ -311,7 +311,7 @@ function isAttested(order: Record, spkiHash: string, shelf: Shelf): boolean {
   });
 }
 
-/** §7.5.1: a decided challenge is only shown; of an authorization one is tried at a time. */
+/** §7.5.1: a decided challenge is only returned. An authorization runs one challenge at a time. */
 function challenge(
   facts: RequestFacts,
   { policy }: Shelf,
@@ -331,7 +331,7 @@ function challenge(
   return [isSwitchedOff ? '403 unauthorized' : '200'];
 }
 
-/** §7.6: by the account that ordered it, by its key, or by who controls all its names. */
+/** §7.6: by the ordering account, the certificate's key, or an account that controls all names. */
 function revocation(
   { payload, account, spkiHash }: RequestFacts,
   shelf: Shelf,
@@ -350,7 +350,7 @@ function revocation(
   const mayRevoke = account === undefined ? spkiHash === made.spkiHash : isOwner || holdsAll;
   if (!mayRevoke) return ['403 unauthorized'];
   if (storedStatus(record, 'status') !== 'revoked') return ['200'];
-  // That the key is compromised (1) can be found out later, by who has it.
+  // The owner or key holder can later upgrade the reason to keyCompromise (1).
   const isCompromise = payload?.['reason'] === 1 && (account === undefined || isOwner);
   const isNews = isCompromise && record.fields['compromise'] === undefined;
   return [isNews ? '200' : '400 alreadyRevoked'];
@@ -363,7 +363,7 @@ function certificateOf(shelf: Shelf, text: string): Record | undefined {
   return record && certificateSpec(record).der === toBase64(der!) ? record : undefined;
 }
 
-/** §7.3.5: the new key must be nobody's. */
+/** §7.3.5: the new key must not belong to any account. */
 function keyChange({ account, inner, payload }: RequestFacts, shelf: Shelf): readonly StatusText[] {
   const { thumbprint, spkiHash } = inner!.key!;
   if (shelf.get('compromised-key', spkiHash) !== undefined) return ['400 badPublicKey'];
@@ -374,7 +374,7 @@ function keyChange({ account, inner, payload }: RequestFacts, shelf: Shelf): rea
   const isHeld = known.some(
     (id) => accountKey(shelf.get('account', id)!).thumbprint === thumbprint,
   );
-  // One that the account itself had before it may have again.
+  // An account may return to one of its own earlier keys.
   return [isHeld || known.some((id) => id !== account) ? '409 malformed' : '200'];
 }
 

@@ -1,8 +1,7 @@
-// What clients were shown of an object, as a rung: the part of a status that nothing may take back,
-// whatever clocks say. `expired`, `ready` and the `invalid` of an expired order follow from clocks
-// and other records, so they count as the rung below them. An order whose certificate could not be
-// issued is another matter: that is stored.
-// Invariant: higher is later.
+// Ranks the status that a response shows, keeping only the part that must never regress. `expired`,
+// `ready` and the `invalid` of an expired order derive from clocks and other records, so they get
+// the rank of the stored status beneath them. Failed issuance is stored, so it has its own rank.
+// Invariant: a higher rank is a later state.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { ISSUE_PROBLEMS } from '../../core/contract/issuance.ts';
@@ -23,10 +22,10 @@ const RANKS: { readonly [kind: string]: { readonly [status: string]: number } } 
   authorization: { pending: 0, expired: 0, valid: 1, invalid: 2, deactivated: 3, revoked: 4 },
 };
 
-/** Later than `processing`; another node may still have the certificate. */
+/** Ranks above `processing` but below `valid`: another node may still issue the certificate. */
 const FAILED = 1.5;
 
-/** The object whose state an answer shows; undefined when it shows none. */
+/** The object and status that a response shows, if any. */
 export function shownBy(response: WebResponse): Shown | undefined {
   if (response.status >= 300) return undefined;
   const body = bodyOf(response);
@@ -48,7 +47,7 @@ export function shownBy(response: WebResponse): Shown | undefined {
   }
 }
 
-/** True when `expired` is shown of something whose rung may still be `valid`. */
+/** Whether the shown status is `expired`, which may hide a stored `valid`. */
 export function hidesRung({ object, status }: Shown): boolean {
   return object.startsWith('authorization/') && status === 'expired';
 }

@@ -1,5 +1,5 @@
-// Which situations worth reaching has this run reached? It judges nothing: it counts what marks.ts
-// names as far as observations show it, for the swarm to see that its faults do something.
+// Counts the coverage marks (marks.ts) that can be read from observations, so that a swarm can
+// confirm that its faults have an effect. It reports no violations.
 
 import type { Record } from '../../core/crdt/record.ts';
 import { storedStatus } from '../../core/object/records.ts';

@@ -1,5 +1,5 @@
-// What a run ends with: its verdict, and what was found and counted on the way.
-// Invariant: plain data. Never here: how a run comes to it (sim/run.ts).
+// The result of a run: its verdict, violations and counters.
+// Plain data only; sim/run.ts produces it.
 
 import type { Violation } from './checker.ts';
 
@@ -19,16 +19,16 @@ export const EXIT_CODES: { readonly [V in Verdict]: number } = {
 export interface Result {
   readonly verdict: Verdict;
   readonly violations: readonly Violation[];
-  /** 16 hexadecimal digits over every event. */
+  /** A hash of every event, as 16 hex digits. */
   readonly traceHash: string;
   readonly events: number;
-  /** Observations by kind and what checkers counted, sorted by name. */
+  /** Observation counts by kind and checker counters, sorted by name. */
   readonly counts: { readonly [name: string]: number };
-  /** How often each situation worth reaching was reached, sorted by name. */
+  /** How often each coverage mark was reached, sorted by name. */
   readonly marks: { readonly [name: string]: number };
-  /** The smallest of what checkers measured, sorted by name. */
+  /** The minimum of each checker measurement, sorted by name. */
   readonly figures: { readonly [name: string]: number };
   readonly virtualUs: number;
-  /** The core threw: its message and stack. */
+  /** The message and stack, if the core threw. */
   readonly failure?: string;
 }

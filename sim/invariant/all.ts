@@ -1,5 +1,5 @@
-// Every checker that looks on by default, one question each.
-// Invariant: append only; the order decides who reports first.
+// The default checkers, one per invariant. Only append to this list: its order decides which
+// checker reports first.
 
 import type { CheckerFactory } from '../check/checker.ts';
 import { situations } from '../check/situations.ts';

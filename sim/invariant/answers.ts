@@ -1,9 +1,8 @@
-// Does every answer a node gives match what a correct CA would have answered, given the records
-// that node has at that moment (model.ts)? Status, problem type, body and headers.
-// Sees: wrong refusals and wrong grants, also where the answer comes later; bodies that disagree with the
-// records, missing headers.
-// Cannot see: whether the records themselves are right (the other checkers), bodies of lists and
-// directories beyond their form. Excuses: for a request that was parked, what changed meanwhile.
+// Checks that each response (status, problem type, body, headers) is one that a correct CA would
+// give from the node's current records (sim/check/model.ts).
+// Detects: wrongly rejected or granted requests, including deferred responses; bodies that disagree
+// with the records; missing headers. Misses: wrong records (left to other checkers); CRL and
+// directory bodies beyond their form. Allows: state changes while a request was parked.
 
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { CaCommand, Command, RecallCommand, WebRequest } from '../../core/contract/input.ts';
@@ -27,15 +26,15 @@ const PROMISE = 'answers are those of a correct CA';
 
 interface AtNode {
   readonly shelf: NodeShelf;
-  /** Requests without an answer, and whether they were there before the present step. */
+  /** Requests that have not been answered yet. */
   readonly open: Map<number, WebRequest>;
-  /** What operators want, and has no answer yet. */
+  /** Commands that have not been answered yet. */
   readonly commands: Map<number, Judged>;
 }
 
 type Judged = CaCommand | RecallCommand | TaskCommand;
 
-/** What nodes have answered to requests, whoever had handed them on. */
+/** The responses that nodes have produced for each request, forwarded or not. */
 type Said = WeakMap<WebRequest, readonly WebResponse[]>;
 
 export function answers(): Checker {
@@ -43,7 +42,7 @@ export function answers(): Checker {
   const said: Said = new WeakMap();
   return {
     name: 'answers',
-    // What a liar has written is what a node goes by; the model has not heard of it.
+    // Nodes act on records from Byzantine peers, which the model does not account for.
     believesPeers: true,
     ...perProcess(
       ({ node, disk }, world): AtNode => {
@@ -98,7 +97,7 @@ function follow(
   return finding;
 }
 
-/** A request that has a certificate made is answered later, and by then it looks right. */
+/** Checks a finalize request when issuance starts; by response time the state looks correct. */
 function taken(
   web: WebRequest,
   effects: readonly Effect[],
@@ -152,10 +151,10 @@ function wrongWith(
   const facts = factsOf(web);
   const actual = problem === undefined ? String(response.status) : `${response.status} ${problem}`;
   const before = shelf.lookingBack(() => outcomesOf(facts, shelf, now.wallMs));
-  // What let a parked request run on came with the persist before it, and it saw that.
+  // A parked request may have been woken by the preceding persist, and so have seen it.
   const right = isNew ? before : [...before, ...outcomesOf(facts, shelf, now.wallMs)];
   const isRight = right.some((outcome) => matches(outcome, actual));
-  // A parked request was authenticated, and its rows were read, by what was there before.
+  // A parked request was authenticated, and its rows were read, against earlier state.
   const isExcused = !isNew && (problem === undefined || right.includes('400 malformed'));
   if (!isRight && !isExcused) {
     return `${actual} where a correct CA answers ${right.join(' or ') || 'later'}`;
@@ -163,7 +162,7 @@ function wrongWith(
   return problem === undefined ? wrongBody(facts, response, shelf, now.wallMs) : undefined;
 }
 
-/** What is handed on has to be what another node has answered to just this; it was judged there. */
+/** A forwarded response must equal one that another node gave; it was checked on that node. */
 function wrongRelay(said: readonly WebResponse[], response: WebResponse): string | undefined {
   const isSame = said.some((answer) => {
     const { status, body } = answer;

@@ -1,8 +1,8 @@
-// Does each line of an audit log follow the one before, whatever happens to the process that writes it?
-// Its number is the next one, and it names the hash of the last line that became visible.
-// Sees: lost lines, and numbers that are used twice. Cannot see: whether lines are true.
-// Excuses: lines that a process stored just before it died; a node whose disk was replaced or cloned,
-// because its peers may hold another branch of its chain.
+// Checks that each audit line follows the previous one across crashes: it has the next number and
+// the hash of the last visible line.
+// Detects: lost lines and reused numbers. Misses: lines with false content. Allows: lines that a
+// process stored just before it died; a node whose disk was replaced or cloned, because its peers
+// may hold another branch of its chain.
 
 import type { AuditPassage } from '../../core/contract/audit-command.ts';
 import { lineHash } from '../../core/object/audit-page.ts';
@@ -11,7 +11,7 @@ import { nodeStory } from '../check/explanation.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
 import type { WorldView } from '../world/world.ts';
 
-/** Where a log ends: the number of its next line, and the hash of its last one. */
+/** The tail of a chain: the next line number and the hash of the last line. */
 interface End {
   readonly next: number;
   readonly hash: string;
@@ -21,7 +21,7 @@ interface End {
 
 export function auditLog(): Checker {
   const ends = new Map<string, End>();
-  /** Nodes whose disk was replaced, and whether any disk was cloned. */
+  /** Nodes whose disk was replaced. */
   const replaced = new Set<number>();
   let isCloned = false;
   return {

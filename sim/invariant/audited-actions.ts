@@ -1,7 +1,7 @@
-// Does every action commit together with its audit line? The first time that a change appears anywhere
-// in the cluster, it is the work of that node, and the same commit must hold a new line about it.
-// Sees: actions without a line, and lines that follow in a later commit. Cannot see: events that
-// change no record, such as logins. Written from docs/audit.md, not from the core's table of events.
+// Checks that every action commits together with its audit line. The node on which a change first
+// appears made that change, so the same commit must hold a new line about it.
+// Detects: missing lines, and lines in a later commit. Misses: events that change no record, such
+// as logins. Written from docs/audit.md, not from the core's event table.
 
 import type { EffectOf } from '../../core/contract/effect.ts';
 import type { Last } from '../../core/crdt/lattice.ts';
@@ -13,7 +13,7 @@ import { storyOf } from '../check/explanation.ts';
 
 const PROMISE = 'an action and its audit line commit together';
 
-/** The event that must record a change, and a text that identifies the change; false if there is none. */
+/** The event that must record a change, and a text identifying the change (false if none). */
 type Change = readonly [event: string, version: string | false];
 
 function changesIn({ kind, fields }: Record): readonly Change[] {
@@ -64,7 +64,7 @@ function changesIn({ kind, fields }: Record): readonly Change[] {
 
 export function auditedActions(): Checker {
   const seen = new Set<string>();
-  /** The events that a record calls for, and that no record has called for before. */
+  /** The events that this record requires and no earlier record did. */
   const newIn = (record: Record): readonly string[] => {
     return changesIn(record).flatMap(([event, version]) => {
       const key = `${record.id} ${event} ${version}`;
@@ -98,7 +98,7 @@ export function auditedActions(): Checker {
   };
 }
 
-/** Whether a commit holds a line of this event and this second, in a chain or in the backlog. */
+/** Whether a commit holds a line for this event and second, in a chain or in the backlog. */
 function hasLine(
   { records, local = [] }: EffectOf<'persist'>,
   event: string,

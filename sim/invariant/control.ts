@@ -1,9 +1,8 @@
-// Does anybody get an authorization without having shown control of the name (RFC 8555 §8)? What is
-// stored as valid was reported valid by a probe before, attested in a request by the device itself, or
-// answered by mail, and what is good for more than one host is probed by DNS only.
-// Sees: authorizations that become valid of themselves, failed probes that count as passed.
-// Cannot see: whether the probe itself looked well (internet.ts plays both sides).
-// Excuses: nothing; a probe that any node made counts for all.
+// Checks that no authorization becomes valid without proof of control (RFC 8555 §8): a successful
+// validation on any node, a device attestation or an email reply. Authorizations that cover more
+// than one host must be validated by DNS.
+// Detects: authorizations that become valid unvalidated; failed validations counted as passed.
+// Misses: bugs in the validator itself (sim/actor/internet.ts plays both sides).
 
 import { isForDomains, OFFERED_TYPES } from '../../core/contract/validation.ts';
 import type { Record } from '../../core/crdt/record.ts';
@@ -19,7 +18,7 @@ import type { WorldView } from '../world/world.ts';
 const PROMISE = 'authorizations follow from probes';
 
 export function control(): Checker {
-  /** Authorization and challenge type of every probe that succeeded. */
+  /** The authorization and challenge type of every successful validation. */
   const proven = new Set<string>();
   return {
     name: 'control',
@@ -36,7 +35,7 @@ function judge(
   { input, effects, node }: Observed<'step'>,
   world: WorldView,
 ): Finding | undefined {
-  // That the mail was sent proves nothing.
+  // Sending the challenge email proves nothing.
   const isMail = input.kind === 'validated' && input.attempt.type === 'email-reply-00';
   if (input.kind === 'command' && input.command.kind === 'mail-reply') {
     proven.add(`${authorizationIn(input.command.token)} email-reply-00`);
@@ -73,7 +72,7 @@ function isUnproven(proven: ReadonlySet<string>, record: Record): boolean {
   if (record.kind !== 'authorization') return false;
   const passed = OFFERED_TYPES.filter((type) => storedStatus(record, type) === 'valid');
   if (storedStatus(record, 'status') === 'valid' && passed.length === 0) return true;
-  // RFC 9444 §4.1: what a host answers is about that host alone.
+  // RFC 9444 §4.1: a response from a host proves control of that host only.
   const isWide = authorizationSpec(record)?.subdomains === true;
   if (isWide && !passed.every((type) => type.startsWith('dns-'))) return true;
   return passed.some((type) => {
@@ -81,7 +80,7 @@ function isUnproven(proven: ReadonlySet<string>, record: Record): boolean {
   });
 }
 
-/** What a device says of itself, a key and a challenge; and what a record has to stand on. */
+/** The device, key and token that were attested; must equal `wanted` of the authorization. */
 function attested({ device, spkiHash, keyAuthorization }: DeviceToken): string {
   return [device, spkiHash, keyAuthorization.split('.')[0]].join();
 }

@@ -1,8 +1,8 @@
-// Do all nodes end up the same? In the liveness phase: do their vectors become equal; at the end:
-// are the contents the same record for record, and do the digests say the same as the contents.
-// Sees: a node that stays behind, contents that differ under equal vectors, a digest that does not
-// follow its contents. Cannot see: in which order it happened. Excuses: what may have been swept;
-// what a liar says of the time of a deletion, since tombstones are in no digest.
+// Checks that all nodes converge: version vectors become equal in the liveness phase, and at the
+// end all nodes hold the same records and each digest matches its node's records.
+// Detects: a lagging node, different records under equal vectors, a wrong digest. Misses: the order
+// of events. Allows: records that may have been swept; deletion times forged by a Byzantine node,
+// since digests exclude tombstones.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { advance, digestFrom, EMPTY_DIGEST } from '../../core/crdt/digest.ts';
@@ -19,7 +19,7 @@ import type { NodeView, WorldView } from '../world/world.ts';
 const PROMISE = 'everybody ends up the same';
 
 export function convergence(): Checker {
-  /** Something can be apart although all have seen the same: a liar or a damaged disk brought it about. */
+  /** A damaged disk, like a Byzantine node, can make records differ under equal vectors. */
   let mayBeApart = false;
   const behind = (world: WorldView): string | undefined => {
     return waitsFor(world, mayBeApart || world.options.liars > 0);
@@ -52,7 +52,7 @@ function waitsFor(world: WorldView, mayBeApart: boolean): string | undefined {
   if (odd !== undefined) {
     return `the vectors of n0 and n${odd.index} differ: ${difference(first!, odd)}`;
   }
-  // That is noticed after the vectors are equal, and healed then.
+  // Nodes detect and repair such divergence only after their vectors are equal.
   const apart = mayBeApart ? others.find((node) => isApart(first!, node, world.nowUs)) : undefined;
   return apart && `n${first!.index} and n${apart.index} have not noticed that they differ`;
 }
@@ -82,7 +82,7 @@ function difference(a: NodeView, b: NodeView): string {
   return parts.join(', ');
 }
 
-/** The first record that the node has otherwise than node 0. */
+/** Reports the first record that differs between this node and node 0. */
 function different(world: WorldView, node: NodeView): Finding | undefined {
   const first = world.nodes[0]!;
   const odd = oneWay(world, first, node) ?? oneWay(world, node, first);
@@ -108,7 +108,7 @@ function oneWay(
   return undefined;
 }
 
-/** Whether the stored digest is that of the contents, over what has not expired. */
+/** Reports a stored digest that does not match the unexpired records. */
 function misdigested(world: WorldView, { index, disk }: NodeView): Finding | undefined {
   const replica = replicaFrom(disk.metadata, '');
   if (replica === undefined || !('origin' in replica)) return undefined;

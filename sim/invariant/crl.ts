@@ -1,9 +1,8 @@
-// Are revocation lists right (RFC 5280 §5)? Numbers only grow at each node and CA, no two nodes give
-// two lists the same, a list holds every revocation that was durable when it was ordered, and whoever
-// was told of a revocation finds it in the list he asks the same node for afterwards: the one that
-// has written it, where the request was handed on.
-// Sees: lists made too early, a number that repeats, stale lists. Cannot see: lists whose form it
-// does not know (real DER), that of the log's CA. Excuses: a disk that somebody exchanged.
+// Checks CRLs (RFC 5280 §5). CRL numbers increase per node and CA, and no two nodes share one. A
+// CRL lists every revocation that was durable when it was requested. An acknowledged revocation is
+// in every later CRL from the node that wrote it (for a forwarded request, the target node).
+// Detects: CRLs built too early, repeated numbers, stale CRLs. Misses: real DER CRLs, and the CRL
+// of the log's CA. Allows: replaced disks.
 
 import { serialAt } from '../../core/issuance-log/rows.ts';
 import { fromBase64Url, fromUtf8 } from '../../core/lib/bytes.ts';
@@ -15,21 +14,20 @@ import { CommandAnswers } from '../check/command-answers.ts';
 import { nodeStory } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
-/** What is known of one node. */
 interface AtNode {
-  /** Greatest number ordered, by CA. */
+  /** The highest CRL number requested, by CA. */
   readonly numbers: Map<string, number>;
   /** Serials revoked on its disk, in the order they became durable. */
   readonly revoked: Set<string>;
-  /** By CA and number: how many of them a list has to hold. */
+  /** By CA and CRL number: how many of `revoked` that CRL must list. */
   readonly ordered: Map<string, number>;
   /** Serials whose revocation it acknowledged, in order. */
   readonly acknowledged: Set<string>;
 }
 
 /**
- * A call whose answer matters: a revocation, or a list with how many serials it has to hold; and
- * those that the node had acknowledged on the disk that it had then.
+ * A call whose response is checked: a revocation, or a CRL fetch with the number of serials that it
+ * must list. `acknowledged` belongs to the disk that the node had at the time of the call.
  */
 type Awaited = { readonly acknowledged: Set<string> } & (
   | { readonly serial: string }
@@ -39,7 +37,7 @@ type Awaited = { readonly acknowledged: Set<string> } & (
 export function crl(): Checker {
   const nodes: AtNode[] = [];
   const awaited = new Map<number, Awaited>();
-  /** Who made the list of a number, by CA, number and tag. */
+  /** The node that built each CRL, by CA, number and tag. */
   const makers = new Map<string, number>();
   const operators = new CommandAnswers();
   const at = (node: number): AtNode => (nodes[node] ??= nothingKnown());
@@ -48,7 +46,7 @@ export function crl(): Checker {
     watches: ['start', 'step', 'visible', 'durable', 'disk', 'call', 'reply'],
     observe: (observation, world) => {
       const told = operators.see(observation);
-      // A recall can be off by now, and then nothing was revoked.
+      // If the recall was canceled in the meantime, nothing was revoked.
       if (told?.command.kind === 'revoke' && bodyOf(told.response)['status'] === 'revoked') {
         const { node } = observation as Observed<'visible'>;
         const { serial } = told.command;
@@ -98,7 +96,7 @@ function isRevoked(record: Parameters<typeof storedStatus>[0]): boolean {
   return isOnList && storedStatus(record, 'status') === 'revoked';
 }
 
-/** Certificates out of the log have a list of their own, which no client here asks for. */
+/** Certificates issued from the log have their own CRL, which simulated clients never fetch. */
 function isLogged(serial: string): boolean {
   return serial.length === serialAt(0).length;
 }
@@ -175,12 +173,12 @@ function tells(
   const listed = typeof body === 'string' ? undefined : serialsOf(body);
   if (response.status !== 200 || listed === undefined) return undefined;
   const { acknowledged } = at(node);
-  // Another disk was put in meanwhile: what was acknowledged before says nothing of it.
+  // The disk was replaced in the meantime, so earlier acknowledgements no longer apply.
   if (waits.acknowledged !== acknowledged) return undefined;
   return missing(acknowledged, waits.count, listed, node, 'the list it shows', world);
 }
 
-/** The first of `count` serials that a list lacks. */
+/** Reports the first of the leading `count` serials that the CRL omits. */
 function missing(
   serials: ReadonlySet<string>,
   count: number,
@@ -200,7 +198,7 @@ function missing(
   return undefined;
 }
 
-/** The serials of a list of the cheap kind. */
+/** The serials in a simulated (JSON) CRL; undefined for real DER. */
 function serialsOf(der: Uint8Array): ReadonlySet<string> | undefined {
   const text = fromUtf8(der);
   if (text === undefined || !text.startsWith('{')) return undefined;

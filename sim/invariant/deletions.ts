@@ -1,6 +1,6 @@
-// Does a node remove a live record that was never deleted, as it might after a peer's disk lost it?
-// Sees: the removal of a live operator or policy for which no node ever stored a tombstone.
-// Cannot see: the early removal of other kinds (durability.ts).
+// Checks that no node removes a live record that was never deleted, as it might after a peer's disk
+// lost it. Detects: the removal of an operator or policy for which no node ever stored a tombstone.
+// Misses: the early removal of other kinds (durability.ts).
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import { isDeletable, isTombstone } from '../../core/crdt/schema.ts';

@@ -1,7 +1,6 @@
-// Is an operator who was disabled refused by every node that has heard of it, from that moment on, and a
-// session that was ended?
-// Sees: a node that lets him in by what it knew before, however he proves who he is. Cannot see: nodes that have yet to hear of it,
-// which may let him in. Excuses: nothing but a disk that somebody exchanged.
+// Checks that a node rejects a disabled operator, or an ended session, as soon as it learns of it.
+// Detects: logins accepted from stale state, with any kind of credential.
+// Allows: logins on nodes that the change has not reached yet; replaced disks.
 
 import type { Record } from '../../core/crdt/record.ts';
 import { isTombstone } from '../../core/crdt/schema.ts';
@@ -14,9 +13,9 @@ import type { WorldView } from '../world/world.ts';
 interface AtNode {
   /** Ids of operators that it knows to be disabled or deleted. */
   readonly gone: Set<string>;
-  /** Until when the sessions of an operator began that are over. */
+  /** By operator: sessions that began at or before this time have ended. */
   readonly ended: Map<string, number>;
-  /** Who has shown what, and whether it was good for nothing when it came. */
+  /** By login request: the operator's id if the credential was already invalid on arrival. */
   readonly asked: Map<number, string | undefined>;
 }
 
@@ -55,7 +54,7 @@ function judge(
     const refused = asked.get(effect.request);
     asked.delete(effect.request);
     if (!isLogin || effect.response.status !== 200) continue;
-    // A certificate does not say whose it is, but the answer does.
+    // A certificate proof does not name its operator, but the response does.
     const id = String(bodyOf(effect.response)['id']);
     const operator = refused ?? (gone.has(id) ? id : undefined);
     if (operator === undefined) continue;

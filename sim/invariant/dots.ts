@@ -1,8 +1,7 @@
-// Is every dot used for one content only, and does every origin count without gaps?
-// Sees: a restored, emptied or cloned node that numbers its events again although somebody has seen
-// the old ones; an event number skipped or repeated. Cannot see: dots that never became durable,
-// which are free to be used again.
-// Excuses: events beyond the last that any disk knows of when a disk is exchanged.
+// Checks that each dot identifies one record version, and that each origin counts without gaps.
+// Detects: a restored, emptied or cloned node that reuses sequence numbers already seen elsewhere;
+// skipped or repeated numbers. Ignores dots that never became durable, which may be reused.
+// Allows: after a disk is replaced, reuse of dots beyond the last one that any disk knows.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { keyText, type Record } from '../../core/crdt/record.ts';
@@ -11,9 +10,9 @@ import { originOf, reachOf, recordText, seenOf, storyOf } from '../check/explana
 import type { WorldView } from '../world/world.ts';
 
 export function dots(): Checker {
-  /** By origin, then by number. */
+  /** By origin, then by sequence number. */
   const events = new Map<string, Map<number, Record>>();
-  /** By node: the last own number that became durable, and of which origin. */
+  /** By node: its origin and its last durable sequence number. */
   const counters: { origin: string | undefined; seq: number }[] = [];
   return {
     name: 'dots',
@@ -63,7 +62,7 @@ function sameContent(a: Record, b: Record): boolean {
   return a.fields === b.fields || sameJson(a.fields, b.fields);
 }
 
-/** Own events become durable in the order of their numbers, none left out. */
+/** Reports a gap: local events must become durable in sequence. */
 function uncounted(
   counter: { origin: string | undefined; seq: number },
   world: WorldView,
@@ -77,14 +76,14 @@ function uncounted(
     return undefined;
   }
   const { seq } = record.dot;
-  // A record of the own origin that comes back from a peer is not a new event.
+  // A local record that comes back from a peer is not a new event.
   if (seq <= counter.seq) return undefined;
   const end = `n${node} writes event ${seq} of ${own}, but the last one was ${counter.seq}`;
   counter.seq = seq;
   return { promise: 'events have no gaps', nodes: [node], story: storyOf(world, record.id, end) };
 }
 
-/** Forgets events that went with a disk before anybody else had seen them. */
+/** Drops events that were lost with a disk before any other node saw them. */
 function forgetUnseen(events: Map<string, Map<number, Record>>, world: WorldView): void {
   for (const [origin, own] of events) {
     const reach = Math.max(...world.nodes.map(({ disk }) => reachOf(disk, origin)));

@@ -1,8 +1,8 @@
-// Is anything lost that was durable? After every start a disk holds at least what was on it, and at
-// the end every node holds at least what is still on some disk that nobody exchanged.
-// Sees: lost, torn or reordered commits, records that vanish or shrink, on one node and in all.
-// Cannot see: answers that claim more than the disk had (durable-before-visible.ts).
-// Excuses: what was on no other disk when a disk was exchanged; what has expired and been swept.
+// Checks that durable data is never lost. After each start a disk holds at least what it held
+// before, and at the end every node holds at least what remains on any disk.
+// Detects: lost, torn or reordered commits; records that vanish or regress, on one node or all.
+// Misses: responses ahead of the disk (durable-before-visible.ts).
+// Allows: losing data that existed only on a replaced disk; sweeping expired records.
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import { isDeletable, isTombstone } from '../../core/crdt/schema.ts';
@@ -14,7 +14,7 @@ import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'nothing acknowledged is lost';
 const WATCHES: readonly ObservationKind[] = ['durable', 'start', 'disk'];
-/** A loss of many records is told by the first few. */
+/** When many records are lost, only the first few are reported. */
 const MAX_FINDINGS = 3;
 
 export function durability(): Checker {
@@ -64,7 +64,7 @@ function observe(
   }
 }
 
-/** What expires goes when its time has passed for everybody, and what does not only once deleted. */
+/** Reports a record removed before its retention ended in true time (deletable kinds aside). */
 function goneEarly(
   world: WorldView,
   node: number,
@@ -97,7 +97,7 @@ function lossOf(
   return { promise: PROMISE, nodes: [node], story };
 }
 
-/** Every live node against everything that is known to be on some disk. */
+/** Compares every live node with every record known to be on some disk. */
 function lostAtEnd(world: WorldView, rows: readonly Map<string, Record>[]): readonly Finding[] {
   const findings: Finding[] = [];
   for (const [origin, own] of rows.entries()) {
@@ -108,7 +108,7 @@ function lostAtEnd(world: WorldView, rows: readonly Map<string, Record>[]): read
         if (!isUp || disk.get(record.kind, record.id) === record) continue;
         // A node that swept earlier than others is not behind.
         if (index !== origin && mayBeSwept(record, world.nowUs)) continue;
-        // Nor is one that let a record go before it heard who had deleted it.
+        // Nor is one that dropped a deleted record without receiving its tombstone.
         if (index !== origin && isTombstone(record) && !disk.get(record.kind, record.id)) continue;
         const finding = lossOf(world, index, record, disk);
         if (finding !== undefined) findings.push(finding);

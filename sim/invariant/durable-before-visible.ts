@@ -1,10 +1,10 @@
-// Does anything leave a node that is not durable there yet? Twice over: every effect that shows
-// something waits for all changes emitted before it; and what answers, asks and pages say is looked
-// up on the disk at that moment. An ask for the next page of a fetch and what another
-// node has answered need not wait (core/contract/effect.ts). Sees: effects that overtake a commit, answers and pages made before
-// their persist, a vector that speaks for what is not on disk. Cannot see: statuses that depend on
-// clocks (answers.ts has them). Excuses: a valid order whose certificate was durable at another
-// node and has not come yet; a page that was made before a record of it was forgotten.
+// Checks that nothing leaves a node before it is durable there. Each visible effect must wait for
+// all earlier commits, and the contents of responses, sync requests and deltas must be on disk.
+// Requests for the next delta and forwarded responses need not wait (core/contract/effect.ts).
+// Detects: effects that overtake a commit, responses and deltas emitted before their persist, a
+// vector ahead of the disk. Misses: clock-dependent statuses (answers.ts).
+// Allows: a valid order whose certificate is durable on another node and has not arrived yet; a
+// delta built before one of its records was removed.
 
 import { type Effect, goesAhead, type WebResponse } from '../../core/contract/effect.ts';
 import { entryFromText } from '../../core/crdt/manifest.ts';
@@ -22,18 +22,18 @@ import type { WorldView } from '../world/world.ts';
 const PROMISE = 'what is shown is durable';
 
 interface AtNode {
-  /** Persists that the core has emitted, and those that are durable. */
+  /** How many persists the core has emitted, and how many are durable. */
   emitted: number;
   durable: number;
-  /** Effects that wait, with how many persists have to be durable before each. */
+  /** Pending effects, each with the number of persists that must be durable first. */
   readonly waits: Map<Effect, number>;
-  /** What it last said to have seen, and how much was durable when its disk had that. */
+  /** The last vector that passed the check, and the value of `durable` at that time. */
   said: { readonly vector: object; readonly durable: number } | undefined;
-  /** What its disk had, and has no more. */
+  /** Keys of records removed from its disk. */
   readonly forgotten: Set<string>;
 }
 
-/** Stands among nodes for a disk that was exchanged: others may have the order that was on it. */
+/** A pseudo node index for a replaced disk, whose orders other nodes may still hold. */
 const FORMER_DISK = -1;
 
 export function durableBeforeVisible(): Checker {
@@ -133,13 +133,13 @@ function shows(
   return { promise: PROMISE, nodes: [node], story: storyOf(world, ahead.id, end) };
 }
 
-/** Where what a node shows is looked up. */
+/** The state that a node's output is checked against. */
 interface Seen {
   readonly at: AtNode;
   readonly disk: DiskView;
   /**
-   * A certificate was durable at another node, or on a former disk of this one. An order comes from there in one page, and its
-   * certificate in the next, unless that disk was lost in between: this node cannot know it.
+   * Whether a certificate was durable on another node, or on a former disk of this one. An order
+   * can arrive one delta before its certificate, and the sender's disk can be lost in between.
    */
   readonly isFromElsewhere: (serial: string) => boolean;
 }
@@ -158,9 +158,9 @@ function saidAhead(effect: Effect, seen: Seen): Ahead | undefined {
 
 type Members = { readonly [member: string]: Json };
 
-/** Objects that an answer shows, and the status it gives them. */
+/** Checks the objects in a response, and their statuses, against the disk. */
 function answerAhead(response: WebResponse, seen: Seen): Ahead | undefined {
-  // Another node has answered, and was looked at when it did.
+  // A forwarded response was checked on the node that produced it.
   if (response.status >= 300 || response.from !== undefined) return undefined;
   const { route } = response;
   const { disk } = seen;
@@ -188,14 +188,14 @@ function orderAhead(id: string, body: Members, { disk, isFromElsewhere }: Seen):
   const ahead = behind(disk, 'order', id, isStored ? status : undefined);
   const isCanceled = disk.get('order', id)?.fields['canceled'] !== undefined;
   if (status === 'canceled' && !isCanceled) return { id, what: `order ${id} as canceled` };
-  // Of one that is renewed a certificate is shown by itself.
+  // A STAR order has a star-certificate URL instead of a certificate serial.
   const isShown = status === 'valid' && body['star-certificate'] === undefined;
   if (ahead !== undefined || !isShown) return ahead;
   const serial = idOf(body['certificate']);
   return isFromElsewhere(serial) ? undefined : behind(disk, 'certificate', serial, undefined);
 }
 
-/** When the disk lacks the object, or has it in a status below the one shown. */
+/** Reports an object that the disk lacks, or holds with a lower status than the one shown. */
 function behind(disk: DiskView, kind: string, id: string, status: unknown): Ahead | undefined {
   const record = disk.get(kind, id);
   if (record === undefined) return { id, what: `${kind} ${id}` };
@@ -205,15 +205,15 @@ function behind(disk: DiskView, kind: string, id: string, status: unknown): Ahea
   return { id, what: `${kind} ${id} as ${status}` };
 }
 
-/** A page, or verdicts about nonces and a page, which they may go without. */
+/** A reply is either a delta, or nonce verdicts with an optional delta. */
 function tellAhead(told: Members, seen: Seen): Ahead | undefined {
-  // What was told about the log is for the checkers of the log.
+  // Paxos replies are left to the log checkers.
   if (told['votes'] !== undefined) return undefined;
   const page = told['verdicts'] === undefined ? told : told['page'];
   return page == null ? undefined : pageAhead(page, seen);
 }
 
-/** A page speaks for its records and, when it is complete, for a vector. */
+/** Checks a delta's records and, if it is the last of its sync, its vector. */
 function pageAhead(page: Json, seen: Seen): Ahead | undefined {
   if (wantsInFull(page)) return undefined;
   const { disk, at } = seen;
@@ -240,7 +240,7 @@ function lostTombstone({ metadata }: DiskView, key: string): Record | undefined 
   return entry && isTombstone(entry) ? entry : undefined;
 }
 
-/** Mostly a node says what it said before, and its disk is what it was. */
+/** Skips the check in the common case that neither the vector nor the disk has changed. */
 function vectorAhead(json: Json | undefined, { at, disk }: Seen): Ahead | undefined {
   const vector = entriesOf(json);
   if (at.said?.vector === vector && at.said.durable === at.durable) return undefined;
@@ -251,7 +251,7 @@ function vectorAhead(json: Json | undefined, { at, disk }: Seen): Ahead | undefi
   return undefined;
 }
 
-/** What a vector says, also where it names another one; a mutant's may be no vector at all. */
+/** A vector's entries, with delta encoding resolved. A mutant may send a plain array instead. */
 function entriesOf(vector: Json | undefined): Iterable<readonly [string, number]> {
   const meant = vector === undefined ? undefined : meantBy(vector);
   return meant ?? (vector as unknown as readonly (readonly [string, number])[]);

@@ -1,8 +1,8 @@
-// Does a node with a new database wait until it knows what others knew before it serves? Once it
-// says that it has served it must have all that one other node had when both were there.
-// Sees: a node that begins to serve in the middle of its first fetch. Cannot see: a node that was
-// told of nobody, or found nobody, as where nodes are removed or refused for their clocks: it may
-// have met only who is as new. Excuses: what others had on disks that somebody exchanged since.
+// Checks that a node with a new database finishes its initial sync before it serves: by then it
+// must hold everything that some peer held when both were first up.
+// Detects: serving partway through the first sync. Misses: nodes without configured peers, and runs
+// with removals or excessive clock skew, where a node may reach only equally new peers.
+// Allows: missing data from disks that have since been replaced.
 
 import { EMPTY_VECTOR } from '../../core/crdt/version-vector.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
@@ -15,11 +15,11 @@ const ESTABLISHED = 'replica/established';
 
 type Vector = ReadonlyMap<string, number>;
 
-/** What each other node had when it was first there beside a process, by index. */
+/** By node index: each peer's vector when it was first up together with this process. */
 type Others = Map<number, Vector>;
 
 export function firstContact(): Checker {
-  /** By node that has not served yet. */
+  /** By node, until it starts serving. */
   const had = new Map<number, Others>();
   return {
     name: 'first-contact',
@@ -27,7 +27,7 @@ export function firstContact(): Checker {
     believesPeers: true,
     observe: (observation, world) => {
       if (observation.kind === 'start') begin(observation, had, world);
-      // What it had is gone: whoever asks it now gets all there is.
+      // The old data is gone, so any sync with this node now counts as complete.
       if (observation.kind === 'disk') {
         for (const others of had.values()) others.set(observation.node, EMPTY_VECTOR);
       }

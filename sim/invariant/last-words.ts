@@ -1,8 +1,8 @@
-// Is a client told that there is no such account, order or authorization, though a node that has just
-// fallen silent has it? That node may have told the client a moment ago, and nobody else.
-// Sees: such a refusal by a node that has heard the holder within `lastWordsMs`, and not since the request
-// came. Cannot see: changed keys; orders and authorizations that the holder has not made. Excuses: a
-// holder that was replaced meanwhile; worlds with copies of a node, removals or older versions.
+// Checks that a node does not report an account, order or authorization as missing while a peer
+// that just became unreachable holds it; that peer may have acknowledged it before replicating it.
+// Detects: such an error from a node that last heard from the holder within `lastWordsMs`, but not
+// since the request arrived. Misses: key changes; orders and authorizations that the holder did not
+// create. Allows: a replaced holder; runs with clones, removals or legacy peers.
 
 import { LIMITS } from '../../core/contract/limits.ts';
 import type { RecordKey } from '../../core/crdt/record.ts';
@@ -16,16 +16,16 @@ const PROMISE = 'what a node took with it is not said not to exist';
 
 type Step = Observed<'step'>;
 
-/** What a request needs that its node lacks, and who has it. */
+/** A record that a request needs and its node lacks, and a peer that holds it. */
 interface Need extends RecordKey {
   readonly holder: string;
 }
 
-/** What is known of one process. */
+/** Per-process state. */
 interface Hearing {
   /** When each peer last answered. */
   readonly heardMonoMs: Map<string, number>;
-  /** By request, while nothing has come from the holders. */
+  /** By request: the needs whose holder has not responded since it arrived. */
   readonly open: Map<number, readonly Need[]>;
 }
 
@@ -96,7 +96,7 @@ function judge(
       const sinceMs = now.monoMs - (heardMonoMs.get(holder) ?? Number.NEGATIVE_INFINITY);
       return isDenied && sinceMs < LIMITS.lastWordsMs && isMember(holder, node, world);
     });
-    // Another node has answered, and was looked at when it did.
+    // A forwarded response was checked on the node that produced it.
     if (denied === undefined || response.from !== undefined) continue;
     const end = `n${node} says that there is no ${denied.id}, which the silent ${denied.holder} has`;
     return { promise: PROMISE, nodes: [node], story: storyOf(world, denied.id, end) };

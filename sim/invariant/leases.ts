@@ -1,13 +1,11 @@
-// Does anybody take work over from a node that may still be at it? Who takes over must have seen
-// the lease unchanged for as long as it is good, by its own monotonic clock.
-// And does anybody act on what is another's: begin work on it, or write what came of work that he has
-// lost meanwhile? So one node makes what is renewed without being asked, whoever is asked for it.
-// Sees: a taking over that comes too early, work that two begin, a late result that is believed.
-// Cannot see: whose clock runs wrong; a clock that leaps lets two nodes work at once, which costs work
-// and nothing else. It reports the smallest gap of a run: from the end of the owner's window, by the
-// owner's clock, to the moment of taking over.
-// Excuses: a version of the lease that the taker had not seen; a lease whose epochs a liar has used
-// up, so that nobody can hold it; a lease in this node's name that it received from a peer.
+// Checks lease safety. A node may take over only after seeing a lease unchanged for its whole TTL
+// on its own monotonic clock. Only the holder may start the work or write its result, so a single
+// node issues each STAR certificate, whichever node gets the request.
+// Detects: early takeovers, work started twice, late results that are accepted.
+// Misses: faulty clocks; a clock jump lets two nodes work at once, which only wastes work.
+// Allows: a lease version that the new holder had not seen; a lease whose epochs a Byzantine node
+// has exhausted, so that no node can hold it; a lease in this node's name received from a peer.
+// Also reports the run's smallest gap between lease expiry, on the owner's clock, and takeover.
 
 import type { Effect } from '../../core/contract/effect.ts';
 import type { Input } from '../../core/contract/input.ts';
@@ -31,7 +29,7 @@ const DUTY = keyText({ kind: 'lease', id: 'duty' });
 /** A version of a lease as one node knows it. */
 interface Known {
   readonly lease: Lease;
-  /** When it came, on the clock of the node that knows it. */
+  /** When the node first saw this version, on its own clock. */
   readonly sinceMonoMs: number;
   readonly boot: number;
 }
@@ -42,7 +40,7 @@ type Written = Map<string, { readonly monoMs: number; readonly boot: number }>;
 export function leases(): Checker {
   const nodes: Map<string, Known>[] = [];
   const written: Written = new Map();
-  /** Lease versions that were sent to the node they name, which therefore did not claim them then. */
+  /** Lease versions that their owner received from a peer, and so did not claim in that step. */
   const received = new Set<string>();
   const answers = new CommandAnswers();
   let smallestMs: number | undefined;
@@ -94,7 +92,7 @@ function knownAtStart({ node, disk }: Observed<'start'>, { nodes }: WorldView): 
   return known;
 }
 
-/** Notes a version; tells of a taking over. */
+/** Records a lease version, and checks takeovers and late results. */
 function follow(
   known: Map<string, Known>,
   written: Written,
@@ -118,13 +116,12 @@ function follow(
   if (before !== undefined && LATTICES.lease.leq(lease, before.lease)) return undefined;
   known.set(key, { lease, sinceMonoMs: now.monoMs, boot });
   if (lease.node !== view.id || isForeign(record, world, node)) return undefined;
-  // An own dot does not prove an own claim: a join gets one, and a peer can forge one. A restored
+  // A local dot does not prove a local claim: a join gets one, and a peer can forge one. A restored
   // node also gets its earlier claims back from its peers.
   const version = versionText(key, lease);
   if (received.has(version) || written.has(version)) return undefined;
   written.set(version, { monoMs: now.monoMs, boot });
   if (before === undefined || before.lease.node === lease.node) return undefined;
-  // Its owner has given it back.
   if (before.lease.released) return undefined;
   const gapMs = gapOf(written, world, key, before.lease);
   const quietMs = now.monoMs - before.sinceMonoMs;
@@ -154,7 +151,7 @@ function pageOf(input: Input): Json | undefined {
   return input.kind === 'redeemed' && isJsonObject(input.answer) ? input.answer['page'] : undefined;
 }
 
-/** Work that a node begins although it knows that another one has it. */
+/** Reports work that a node starts although it knows that another node holds the lease. */
 function begun(
   known: Map<string, Known>,
   world: WorldView,
@@ -162,7 +159,7 @@ function begun(
   effect: Effect,
 ): Finding | undefined {
   if (effect.kind !== 'issue' && effect.kind !== 'validate') return undefined;
-  // It began before the log had the entry, and another node can have got the lease since.
+  // This issuance began before the entry was logged; the lease may have moved since.
   if (effect.kind === 'issue' && effect.request.proof !== undefined) return undefined;
   const id = effect.kind === 'issue' ? effect.request.order : effect.authorization;
   const kind = effect.kind === 'issue' ? 'order' : 'authorization';
@@ -173,7 +170,7 @@ function begun(
   return { promise: BEGUN, nodes: [node], story: storyOf(world, id, end) };
 }
 
-/** A result that was written by a node that did not hold the lease any more. */
+/** Reports a result written by a node that no longer held the lease. */
 function believed(
   world: WorldView,
   node: number,
@@ -190,13 +187,13 @@ function believed(
   return { promise: BELIEVED, nodes: [node], story: storyOf(world, record.id, end) };
 }
 
-/** Who works on a record, while there is work; or who does what one node does for all. */
+/** The lease on a record that is being processed, or the lease for singleton jobs. */
 function leaseOn(record: Record): Lease | undefined {
   if (keyText(record) === DUTY) return record.fields['claim'] as unknown as Lease;
   return stateOf(record) === 'processing' ? ownerOf(record) : undefined;
 }
 
-/** A node that takes itself for the one on duty, although it knows that another one is. */
+/** Reports a node that claims the singleton jobs although it knows of another holder. */
 function onDuty(
   known: Map<string, Known>,
   world: WorldView,
@@ -206,18 +203,18 @@ function onDuty(
   if (command.kind !== 'take-duty' || bodyOf(response)['isOurs'] !== true) return undefined;
   const lease = known.get(DUTY)?.lease;
   const own = world.nodes[node]!.id;
-  // A node that works alone needs no lease.
+  // Single-node mode needs no lease.
   if (lease === undefined || lease.node === own) return undefined;
   const story = storyOf(world, 'duty', `n${node} is on duty, and ${lease.node} has the lease`);
   return { promise: BEGUN, nodes: [node], story };
 }
 
-/** Merged, and not written here. */
+/** Whether a record was merged from a peer rather than written locally. */
 function isForeign({ dot }: Record, { nodes }: WorldView, node: number): boolean {
   return !dot.origin.startsWith(`${nodes[node]!.id}.`);
 }
 
-/** From the end of the owner's window, by its own clock; undefined when its process is gone. */
+/** Time since the lease expired, on its owner's clock; undefined if the owner is gone. */
 function gapOf(
   written: Written,
   { nodes, options }: WorldView,

@@ -1,7 +1,7 @@
-// Does everything that was begun end? A node answers every request that nobody abandoned, and gets
-// back every load, probe and list it asked for; nothing stays parked for ever.
-// Sees: a request without an answer once the world has healed, a result that never came in.
-// Cannot see: flows of clients and vectors of nodes; the run asks clients and convergence.ts.
+// Checks that all work finishes: every request that was not abandoned gets a response, and every
+// load, validation, issuance and CRL build returns a result.
+// Detects: requests or results still outstanding after faults have stopped.
+// Misses: unfinished client flows (the run asks the clients) and lagging nodes (convergence.ts).
 
 import type { Effect } from '../../core/contract/effect.ts';
 import type { Input } from '../../core/contract/input.ts';
@@ -9,7 +9,7 @@ import type { Checker } from '../check/checker.ts';
 import { timeText } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
-/** What a process has begun: what it was, and when. */
+/** A process's unfinished work, with a description and start time. */
 type Open = Map<string, { readonly what: string; readonly atUs: number }>;
 
 export function liveness(): Checker {

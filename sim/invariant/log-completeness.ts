@@ -1,6 +1,6 @@
-// Does every certificate get into the issuance log of every node once the faults are over?
-// Sees: a certificate that nobody appends, a node that does not follow, a log that stands still.
-// Cannot see: how long it took before. Excuses: a log whose voters have forgotten too much to go on.
+// Checks that every certificate reaches every node's issuance log once faults have stopped.
+// Detects: a certificate that is never appended, a lagging replica, a stalled log.
+// Misses: delays before then. Allows: a stall because too many voters have lost their votes.
 
 import type { Checker } from '../check/checker.ts';
 import { canGrow, keepersOf, LOG, votesOn } from '../check/log-state.ts';

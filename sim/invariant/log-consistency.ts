@@ -1,7 +1,7 @@
-// Is each checkpoint that was published consistent with every later one? Proven as an auditor would
-// do it, by a proof made of the tiles on a disk.
-// Sees: a node that has something else signed than what it holds, and a log that changes. Cannot see:
-// real signatures. Excuses nothing.
+// Checks that each published checkpoint is consistent with every later one, as an auditor would:
+// with a consistency proof built from the tiles on a disk.
+// Detects: a signed checkpoint that differs from the stored tree; a log that changes. Skipped in
+// runs with real cryptography.
 
 import { consistencyProof, isConsistent } from '../../core/issuance-log/proof.ts';
 import { equalBytes } from '../../core/lib/bytes.ts';
@@ -19,7 +19,7 @@ interface Published {
 }
 
 export function logConsistency(): Checker {
-  /** By size. */
+  /** Root hashes by tree size. */
   const published = new Map<number, Uint8Array>();
   let longest: Published | undefined;
   return {
@@ -48,7 +48,7 @@ export function logConsistency(): Checker {
 function agree(world: WorldView, a: Published, b: Published): boolean {
   const [less, more] = a.size < b.size ? [a, b] : [b, a];
   const holder = world.nodes.find(({ disk }) => (votesOn(disk)?.place ?? 0) >= more.size);
-  // Whoever had it has lost its disk.
+  // Every disk that held the larger tree has been lost.
   if (holder === undefined) return true;
   const part = { start: 0, end: less.size };
   const proof = consistencyProof(tilesOn(holder.disk, sha256), part, more.size);

@@ -1,14 +1,14 @@
-// Does the issuance log have one content at each place, on whichever node, and for ever?
-// Sees: two nodes, or one node at two times, that append different batches at one place. Cannot see:
-// what is shown to auditors, which follows from it. Excuses: where a voter lies, honest nodes may
-// come to different logs; what one of them has appended stays all the same, as long as its disk does.
+// Checks that each index of the issuance log has one value, on all nodes and at all times.
+// Detects: different batches appended at one index, by two nodes or by one node twice.
+// Does not check what auditors see, which follows from this. Allows: with a Byzantine voter, honest
+// nodes may diverge, but each must keep its own entries for as long as its disk lasts.
 
 import type { Checker, Finding } from '../check/checker.ts';
 import { nodeStory } from '../check/explanation.ts';
 import { batchesIn, batchText } from '../check/log-state.ts';
 
 export function logContent(): Checker {
-  /** By place; in a world with liars by node and place. */
+  /** By log index; with Byzantine nodes, by node and index. */
   const contents = new Map<string, { readonly text: string; readonly node: number }>();
   return {
     name: 'log-content',

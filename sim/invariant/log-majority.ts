@@ -1,6 +1,6 @@
-// Was everything that the log's key signs on the disks of a majority of its voters before?
-// Sees: a holder that counts votes nobody has given, or that were not durable. Cannot see: what disks
-// lose later. Excuses: of two voters one that was removed.
+// Checks that everything the log key signs was first durable on a majority of voters.
+// Detects: a writer that counts votes that were never cast or not yet durable.
+// Misses: later disk loss. Allows: one of two voters, if the other was removed.
 
 import type { Checker, Finding } from '../check/checker.ts';
 import { nodeStory } from '../check/explanation.ts';
@@ -10,7 +10,7 @@ import type { Observation } from '../world/observation.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
 export function logMajority(): Checker {
-  /** By place and content: ids of nodes that had it on disk. */
+  /** By log index and content: ids of the nodes that had the batch on disk. */
   const had = new Map<string, Set<string>>();
   const batches = new Map<number, Placed>();
   let checked = 0;
@@ -21,7 +21,7 @@ export function logMajority(): Checker {
   };
   const sign = (size: number, node: number, world: WorldView): Finding | undefined => {
     for (let next = batches.get(checked); checked < size && next; next = batches.get(checked)) {
-      // The node can have been told meanwhile to keep no log any more.
+      // The node's current policy may no longer have a log, so use its initial one.
       const all = voters ?? [policyOf(node, world.options).log!.founder];
       const by = had.get(`${next.place} ${batchText(next.batch)}`) ?? new Set<string>();
       const own = all.filter((voter) => by.has(voter));
@@ -56,7 +56,7 @@ export function logMajority(): Checker {
   };
 }
 
-/** Of two voters it is the one that is left: it knows that the other was removed. */
+/** Whether the node is the survivor of two voters and knows that the other was removed. */
 function isLeftAlone(
   { disk }: NodeView,
   voters: readonly string[],

@@ -1,10 +1,9 @@
-// Does a node listen to a non-member? It accepts calls only from nodes that it has recorded as
-// members, and merges nothing from removed ones. The record's commit may still be pending: admission
-// changes at once, and the reply waits for that commit (durable-before-visible.ts).
-// Sees: a call of a stranger that reaches the core; a page or an answer of a removed node that is
-// merged, or one of its calls that is answered. Cannot see: whether its descriptor is genuine.
-// Excuses: the last call to a node that was removed, whose answer comes in and is thrown away; with it
-// requests may go on that have waited for it, and write events of their own.
+// Checks that a node accepts calls only from recorded members, and merges nothing from removed
+// nodes. The member record's commit may still be pending: admission changes at once, and the reply
+// waits for that commit (durable-before-visible.ts).
+// Detects: a call from an unknown peer that reaches the core; data merged from, or a reply sent to,
+// a removed node. Misses: forged descriptors. Allows: the discarded response to a last call to a
+// removed node, which may wake waiting requests that then write local events.
 
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { nodeStory, originOf } from '../check/explanation.ts';

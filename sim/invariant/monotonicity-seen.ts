@@ -1,10 +1,9 @@
-// Does what clients are shown ever go back? What a node has shown of an object it shows from then
-// on, or more; and what it has on disk when a client asks it shows as well. And what it has once done
-// for an operator it does not do again.
-// Sees: statuses that step back between two answers of one node, answers that are behind the disk.
-// Cannot see: another node that has not heard of it yet, which may be behind. Excuses: a disk that
-// somebody exchanged; parts of a status that follow from clocks; where a member lies, records of
-// kinds that can be deleted.
+// Checks monotonic reads per node: a response never shows an object in an earlier state than the
+// node has shown before, or had on disk when the request arrived. Likewise, a node never reports
+// the same admin command as a change twice.
+// Detects: statuses that regress between responses; responses that lag the disk.
+// Allows: other nodes that lag; replaced disks; clock-derived statuses; with a Byzantine member,
+// records of deletable kinds.
 
 import type { CaCommand, WebRequest } from '../../core/contract/input.ts';
 import type { Record } from '../../core/crdt/record.ts';
@@ -24,7 +23,7 @@ const KIND_OF: { readonly [route: string]: string } = {
   authz: 'authorization',
 };
 
-/** What has to be shown at least: what the node had shown or had on disk when it was asked. */
+/** The minimum status for a response: what the node had shown or stored at request time. */
 interface Least {
   readonly object: string;
   readonly rank: number;
@@ -42,13 +41,12 @@ const STORED: { readonly [status: string]: number } = {
   'authorization/revoked': 4,
 };
 
-/** What is known of one node. */
 interface AtNode {
-  /** The highest rung shown of each object. */
+  /** The highest status shown for each object. */
   readonly best: Map<string, Shown>;
-  /** What it has done for operators. */
+  /** Admin commands that it has applied. */
   readonly did: Set<string>;
-  /** What answers to requests under way have to show. */
+  /** The minimum status for each request in flight. */
   readonly open: Map<number, Least>;
 }
 
@@ -97,7 +95,7 @@ function answer(
   if (effect.kind !== 'respond') return undefined;
   const least = open.get(effect.request);
   open.delete(effect.request);
-  // What another node has answered is that one's word.
+  // A forwarded response counts for the node that produced it.
   const shown = effect.response.from === undefined ? shownBy(effect.response) : undefined;
   if (shown === undefined) return undefined;
   note(best, shown);
@@ -109,7 +107,7 @@ function note(best: Map<string, Shown>, shown: Shown): void {
   best.set(shown.object, shown);
 }
 
-/** To be told twice that something was changed means that it went back meanwhile. */
+/** Reports a command that changes something twice, which means the state regressed in between. */
 function doneAgain(
   did: Set<string>,
   { command, response }: Told,
@@ -117,11 +115,11 @@ function doneAgain(
   world: WorldView,
 ): Finding | undefined {
   if (!isAct(command.kind) || bodyOf(response)['changed'] === undefined) return undefined;
-  // What is revoked for a recall is left as it is when that is off.
+  // A revocation for a canceled recall leaves the certificate unchanged.
   if (command.kind === 'revoke' && bodyOf(response)['status'] !== 'revoked') return undefined;
   const id = idOf(command as CaCommand);
   const act = `${command.kind} ${id}`;
-  // What was revoked for another reason can still be said to be compromised, once.
+  // A certificate revoked for another reason can still be marked as compromised, once.
   const isMore = command.kind === 'revoke' && command.reason === REVOCATION_REASONS.keyCompromise;
   const whole = isMore ? `${act} as compromised` : act;
   const isAgain = did.has(whole) && bodyOf(response)['changed'] === true;

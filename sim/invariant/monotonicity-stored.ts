@@ -1,8 +1,7 @@
-// Does a stored version ever stand below the one before it, in any field, on any disk?
-// Sees: a status that goes back, a `first` register that is replaced by a later decision, a field
-// that is dropped, a record that the commit which stores it also forgets; by local writes and by
-// merges. Cannot see: what clients are shown.
-// Excuses: a disk that somebody exchanged.
+// Checks that no field of a stored record ever regresses, through a local write or a merge.
+// Detects: a status that goes back, a first-writer-wins register replaced by a later write, a
+// dropped field, a record stored and removed in the same commit.
+// Misses: what clients are shown (monotonicity-seen.ts). Allows: replaced disks.
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import type { Checker, Finding } from '../check/checker.ts';

@@ -1,11 +1,11 @@
-// Is every nonce accepted at most once, and refused only for a reason (RFC 8555 §6.5)?
-// Sees: a second acceptance, on whichever nodes; acceptance of a nonce that neither this process nor
-// another node ever issued; badNonce for one of its own that is fresh and unspent. A request that goes
-// on to the maker of its object brings a spent nonce: that is good once there, and once more where it
-// was spent, when the maker does not answer. Cannot see: which
-// of two refusals was meant, where a request is wrong in more than its nonce; whether another node
-// could have been asked. A refusal is right for a nonce that another request has, too, that is of an
-// earlier process or of another node, that is forged, too old, or out of the window.
+// Checks that a nonce is accepted at most once, and rejected only with cause (RFC 8555 §6.5).
+// Detects: a second acceptance on any node; acceptance of a nonce that neither this process nor
+// another node issued; badNonce for a fresh, unspent local nonce.
+// A request forwarded to its object's creator carries a spent nonce. That nonce is good once on the
+// creator, and once more on the forwarding node if the creator does not respond.
+// Misses: which error was meant when a request has several; whether a peer could have been asked.
+// Allows: rejecting a nonce that another request also carries, that comes from an earlier process
+// or another node, or that is forged, expired or outside the window.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { LIMITS } from '../../core/contract/limits.ts';
@@ -17,10 +17,10 @@ import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'a nonce is good exactly once';
 const AGAIN = 'was accepted a second time';
-/** Time stamps in nonces are whole seconds. */
+/** Timestamps in nonces are whole seconds. */
 const SECOND_MS = 1000;
 
-/** Problems that only a handler reports: whoever gets one has spent its nonce. */
+/** Problems that only a handler reports, so they imply that the nonce was spent. */
 const OF_HANDLERS: ReadonlySet<string> = new Set([
   'alreadyRevoked',
   'badCSR',
@@ -39,18 +39,18 @@ interface Issued {
   readonly monoMs: number;
 }
 
-/** What there is to know of nonces across all nodes. */
+/** Cluster-wide nonce state. */
 interface Ledger {
-  /** How many requests have brought a nonce by now, whichever was or will be decided first. */
+  /** How many requests have carried each nonce so far, in whatever order they are decided. */
   readonly used: Map<string, number>;
   readonly accepted: Set<string>;
-  /** Those of requests that were taken from the node which had spent them. */
+  /** Nonces accepted on forwarded requests, after the forwarding node had spent them. */
   readonly taken: Set<string>;
-  /** The node that issued a nonce, in whichever of its processes. */
+  /** The node that issued each nonce, across its restarts. */
   readonly issuers: Map<string, number>;
 }
 
-/** What one process knows of nonces. */
+/** Per-process nonce state. */
 interface Book {
   issued: number;
   readonly fresh: Map<string, Issued>;
@@ -60,9 +60,9 @@ interface Book {
 
 interface Open {
   readonly nonce: string;
-  /** Another node has spent it, and says so. */
+  /** The forwarding node says that it has spent the nonce. */
   readonly isSpent: boolean;
-  /** It was spent here, and the request went on. */
+  /** The nonce was spent here and the request was forwarded. */
   hasGone: boolean;
 }
 
@@ -113,7 +113,7 @@ function judge(
     if (effect.kind !== 'respond') continue;
     const open = book.open.get(effect.request);
     book.open.delete(effect.request);
-    // Another node has answered, and was looked at when it did.
+    // A forwarded response was checked on the node that produced it.
     if (effect.response.from !== undefined) continue;
     if (open !== undefined && !open.hasGone) {
       const wrong = wrongWith(ledger, book, node, open, effect.response, now, world);
@@ -164,7 +164,7 @@ function issue(
   ledger.issuers.set(nonce, node);
   book.fresh.set(nonce, { number: book.issued, monoMs: now.monoMs });
   if (book.fresh.size <= 2 * window) return;
-  // Out of every window: as good as never issued.
+  // Far outside the window, so treat it as never issued.
   const [oldest] = book.fresh.keys();
   book.fresh.delete(oldest!);
   ledger.used.delete(oldest!);

@@ -1,9 +1,8 @@
-// Is a client ever shown an older state than before, or refused a good nonce, whichever nodes it asks?
-// While all nodes are there and nothing is wrong with network and clocks, nobody has a reason to.
-// Sees: orders and authorizations that go back from one node's answer to another's, or are not there
-// any more; badNonce for a nonce that is used for the first time. Cannot see: accounts, which any node
-// may change. Excuses: every world with faults, with nodes of older versions, or with nodes that come
-// and go; and the time until all have met.
+// Checks that a healthy cluster looks like one server: whichever nodes a client uses, it never sees
+// an older state than before, and no good nonce is rejected.
+// Detects: orders and authorizations that regress or vanish between nodes; badNonce on first use.
+// Misses: accounts, which any node may change. Skips runs with faults, legacy peers or membership
+// changes, and the first gossip rounds.
 
 import { factsOf, headerOf, problemOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
@@ -14,7 +13,7 @@ import type { OptionName, Options } from '../plan/options.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'a client never notices that there are several nodes';
-/** What must be 0 in a world where nobody has a reason. */
+/** Options that must all be 0 for the cluster to count as healthy. */
 const REASONS: readonly OptionName[] = [
   'lossPpm',
   'duplicatePpm',
@@ -37,10 +36,10 @@ const REASONS: readonly OptionName[] = [
   'liars',
   'older',
 ];
-/** Rounds after which all nodes have met and serve. */
+/** Gossip rounds after which all nodes have synced and are serving. */
 const ROUNDS = 5;
 const MS = 1000;
-/** What was shown longer ago may have expired, and be gone. */
+/** Objects and nonces older than this may have expired. */
 const LASTING_US = 12 * HOUR;
 
 const KIND_OF: { readonly [route: string]: string } = {
@@ -50,14 +49,14 @@ const KIND_OF: { readonly [route: string]: string } = {
   challenge: 'authorization',
 };
 
-/** What clients were shown of an object. */
+/** The highest status that clients were shown for an object, and when they last saw it. */
 interface Shown {
   readonly rank: number;
   readonly atUs: number;
 }
 
 interface WatchedRequest {
-  /** The highest rung of its object that any client was shown before; undefined: it was not shown. */
+  /** The highest status that any client was shown for its object, if any. */
   readonly rank: number | undefined;
   readonly object: string;
   readonly isFirstUse: boolean;
@@ -65,7 +64,7 @@ interface WatchedRequest {
 
 export function oldStates(): Checker {
   const best = new Map<string, Shown>();
-  /** When each nonce was given out; undefined for those that were used. */
+  /** When each nonce was issued; undefined once it has been used. */
   const nonces = new Map<string, number | undefined>();
   const open = new Map<number, WatchedRequest>();
   let isCalm: boolean | undefined;
@@ -133,7 +132,7 @@ function judge(
   };
   if (problemOf(response) === 'badNonce' && isFirstUse) return wrong('refuses a good nonce');
   if (rank === undefined) return undefined;
-  // An authorization need not have the challenge that was asked for.
+  // A 404 for a challenge can just mean that the authorization does not offer it.
   const isUnknown = response.status === 404 && response.route !== 'challenge';
   if (isUnknown) return wrong(`knows nothing of ${object}, which a client was shown`);
   const isBehind = shown?.object === object && shown.rank < rank && !hidesRung(shown);

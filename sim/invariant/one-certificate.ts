@@ -1,10 +1,9 @@
-// Does an order ever have two certificates? What the CA is asked for one order and CSR is the same
-// on every node and at every time, one serial names one certificate, and clients are told one
-// serial.
-// Sees: issuance that depends on who issues or when; two serials shown for one order.
-// Cannot see: two signatures over one certificate, which are equivalent. Excuses: an order that was
-// given different CSRs on two sides of a partition may show each side's until they meet; what was
-// on no other disk when a disk was exchanged.
+// Checks that an order never has two certificates. The issue request for an order and CSR is the
+// same on every node and at every time, each serial identifies one certificate, and clients see one
+// serial per order.
+// Detects: issuance that depends on the node or the time; two serials shown for one order.
+// Allows: two signatures over the same certificate; an order finalized with different CSRs on two
+// sides of a partition, until it heals; losing data that existed only on a replaced disk.
 
 import type { IssueRequest } from '../../core/contract/issuance.ts';
 import { sameJson } from '../../core/crdt/canonical.ts';
@@ -19,14 +18,14 @@ import type { WorldView } from '../world/world.ts';
 const PROMISE = 'one order, one certificate';
 
 interface Seen {
-  /** By order and CSR: what the CA was asked, and by which node. */
+  /** By order and CSR: the issue request, and the node that made it. */
   readonly asked: Map<string, { readonly request: IssueRequest; readonly node: number }>;
   /** CSRs by order. */
   readonly csrs: Map<string, string>;
   readonly contested: Set<string>;
   /** Certificates by serial. */
   readonly made: Map<string, { readonly record: Record; readonly node: number }>;
-  /** The serial that clients were told, by order. */
+  /** The serial that clients were shown, by order. */
   readonly told: Map<string, { readonly serial: string; readonly node: number }>;
 }
 
@@ -56,7 +55,7 @@ export function oneCertificate(): Checker {
         case 'durable':
           for (const { records } of observation.changes) {
             for (const record of records) {
-              // That it was replaced can be known before the certificate itself.
+              // The note that a certificate was replaced can arrive before the certificate.
               if (record.kind !== 'certificate' || record.fields['made'] === undefined) continue;
               const finding = makes(seen, world, observation.node, record);
               if (finding !== undefined) return finding;
@@ -136,7 +135,7 @@ function tells(
   return { promise: PROMISE, nodes: [before.node, node], story: storyOf(world, order, end) };
 }
 
-/** Forgets what no disk knows of any more. */
+/** Drops everything that is no longer on any disk. */
 function forgetLost({ asked, csrs, made, told }: Seen, { nodes }: WorldView): void {
   const isKnown = (kind: string, id: string, field: string): boolean => {
     return nodes.some(({ disk }) => disk.get(kind, id)?.fields[field] !== undefined);
@@ -153,7 +152,7 @@ function forgetLost({ asked, csrs, made, told }: Seen, { nodes }: WorldView): vo
     if (!isKnown('certificate', serial, 'made')) made.delete(serial);
 }
 
-/** Nodes may prove the same entry in different parts of the log. */
+/** Omits the proof: nodes may prove the same entry against different subtrees of the log. */
 function plain({ proof: _, ...request }: IssueRequest): Json {
   return request as unknown as Json;
 }

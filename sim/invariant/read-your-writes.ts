@@ -1,8 +1,8 @@
-// Does a client that was answered by a node find what it was told in its next request to that node?
-// Sees: an object that was acknowledged and is unknown to the same node later, an account whose new
-// contacts are gone. Cannot see: other nodes, and what they have answered in its stead; lists of
-// orders; whether a status went back (monotonicity-seen.ts). Excuses: a disk that somebody exchanged;
-// orders and authorizations that were last told of so long ago that they may have been swept.
+// Checks read-your-writes on each node: a later request finds what that node acknowledged.
+// Detects: an acknowledged object that later goes missing; lost account contact updates.
+// Misses: other nodes and forwarded responses; order lists; status regressions
+// (monotonicity-seen.ts). Allows: replaced disks; orders and authorizations last shown so long ago
+// that they may have been swept.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { sameJson } from '../../core/crdt/canonical.ts';
@@ -15,7 +15,7 @@ import { HOUR } from '../lib/clock.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'a client reads what it was told';
-/** Kinds by the routes that look them up by the id in their path. */
+/** The record kind that each route looks up by the id in its path. */
 const KIND_OF: { readonly [route: string]: string } = {
   account: 'account',
   orders: 'account',
@@ -27,25 +27,25 @@ const KIND_OF: { readonly [route: string]: string } = {
   'cert-full': 'certificate',
 };
 
-/** What clients were told by one node. */
+/** What one node has acknowledged to clients. */
 interface Told {
-  /** When each object was told of last. */
+  /** When each object was last shown. */
   readonly objects: Map<string, number>;
-  /** By account: the contacts that the last write was answered with. */
+  /** By account: the contacts in the response to the last write. */
   readonly contacts: Map<string, Json>;
-  /** By account, the call that wrote contacts last: only its answer tells what there is now. */
+  /** By account: the last call that wrote contacts. Only its response is current. */
   readonly writing: Map<string, number>;
-  /** Accounts with writes whose order is not known. */
+  /** Accounts with concurrent writes, whose order is unknown. */
   readonly unclear: Set<string>;
 }
 
-/** What a call under way may rely on. */
+/** What a call in flight may rely on. */
 interface Relies {
   readonly told: Told;
   readonly object: string;
   readonly id: string;
   readonly isKnown: boolean;
-  /** It is an account, which asks for itself. */
+  /** The object is the requesting account itself. */
   readonly isOwn: boolean;
   readonly contact: Json | undefined;
   readonly isWrite: boolean;
@@ -54,7 +54,7 @@ interface Relies {
 export function readYourWrites(): Checker {
   const nodes: Told[] = [];
   const open = new Map<number, Relies>();
-  /** Of calls under way, what the node's disk had told when they began. */
+  /** By call in flight: the node's `Told` when it began, which a disk replacement resets. */
   const begun = new Map<number, Told>();
   const at = (node: number): Told => (nodes[node] ??= nothing());
   return {
@@ -68,7 +68,7 @@ export function readYourWrites(): Checker {
         case 'visible':
           if (observation.effect.kind === 'respond') {
             const { response } = observation.effect;
-            // What another node has answered was remembered as that one's word.
+            // A forwarded response was recorded for the node that produced it.
             if (response.from !== undefined) return undefined;
             remember(at(observation.node), undefined, -1, response, observation.atUs);
           }
@@ -82,7 +82,7 @@ export function readYourWrites(): Checker {
           open.delete(observation.call);
           const told = begun.get(observation.call);
           begun.delete(observation.call);
-          // An answer that was on its way when the disk was exchanged speaks of the old one.
+          // A response in flight during a disk replacement describes the old disk.
           if (told !== at(observation.node)) return undefined;
           return take(at(observation.node), relies, observation, world);
         }
@@ -105,7 +105,7 @@ function ask(told: Told, open: Map<number, Relies>, { call, web, atUs }: Observe
   const object = `${kind}/${id}`;
   const isWrite = route === 'account' && payload?.['contact'] !== undefined;
   if (isWrite) {
-    // The outcome of a write whose answer has not come yet may show at any later time.
+    // An unanswered write may take effect at any later time.
     if (told.writing.has(id)) told.unclear.add(id);
     told.writing.set(id, call);
     told.contacts.delete(id);
@@ -115,7 +115,7 @@ function ask(told: Told, open: Map<number, Relies>, { call, web, atUs }: Observe
   const toldUs = told.objects.get(object);
   const isLasting = kind === 'account' || kind === 'certificate';
   const isKnown = toldUs !== undefined && (isLasting || atUs - toldUs < 24 * HOUR);
-  // A client that has made another account meanwhile asks in that one's name.
+  // A client that has since created another account signs as that one.
   const isOwn = account === id;
   open.set(call, { told, object, id, isKnown, isOwn, contact, isWrite });
 }
@@ -139,18 +139,18 @@ function wrongAnswer(
   node: number,
   world: WorldView,
 ): Finding | undefined {
-  // An authorization need not have the challenge that was asked for.
+  // A 404 for a challenge can just mean that the authorization does not offer it.
   const isUnknown = response.status === 404 && response.route !== 'challenge';
   const isNobody = isOwn && problemOf(response) === 'accountDoesNotExist';
   if (isKnown && (isUnknown || isNobody)) {
     const end = `n${node} had told of ${object} and answers ${response.status} now`;
     return { promise: PROMISE, nodes: [node], story: storyOf(world, id, end) };
   }
-  // Whoever wrote while this look was on its way may have been first.
+  // A write concurrent with this read may have been applied first.
   const isSettled = contact !== undefined && told.contacts.get(id) === contact;
   if (!isSettled || response.status !== 200 || response.route !== 'account') return undefined;
   const now = bodyOf(response)['contact'] ?? [];
-  // Another node may have told this one of a later write; then the client is elsewhere as well.
+  // A client that can switch nodes may have made a later write elsewhere.
   const mayMove = world.options.sticky === 0 || world.options.removals > 0;
   if (sameJson(now, contact) || mayMove) return undefined;
   const [before, shown] = [JSON.stringify(contact), JSON.stringify(now)];

@@ -1,9 +1,8 @@
-// Is anybody refused for want of what another node has, without that node having been asked? A
-// client may ask one node for what it has just made on another.
-// Sees: a refusal because of something unknown that another member had on disk when the request
-// came, and was not asked for since. Cannot see: whether the answer came in time; objects of which
-// an older version was refused. Excuses: members that did not answer when they were asked last, and
-// nodes that do not know each other.
+// Checks that a node asks its peers before it returns 404, since a client may ask one node for an
+// object that it has just created on another.
+// Detects: a 404 for an object that a member had on disk when the request arrived, if that member
+// has not been asked since. Misses: whether its response came in time; errors caused by a stale
+// version of an object. Allows: members whose last sync failed; nodes unknown to each other.
 
 import { factsOf, problemOf } from '../actor/exchange-facts.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
@@ -12,7 +11,7 @@ import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'nobody is refused for want of what a peer would have told';
 
-/** The kinds of objects in paths. */
+/** The record kind that each route's path refers to. */
 const KIND_OF: { readonly [route: string]: string } = {
   order: 'order',
   finalize: 'order',
@@ -21,19 +20,19 @@ const KIND_OF: { readonly [route: string]: string } = {
   cert: 'certificate',
 };
 
-/** A request for something that its node lacks, and other members have. */
+/** A request for an object that its node lacks and other members hold. */
 interface Lacking {
   readonly id: string;
-  /** Those that have it, by node id; removed when they are asked. */
+  /** Ids of the nodes that hold it and have not been asked yet. */
   readonly holders: Set<string>;
 }
 
-/** What is known of one process. */
+/** Per-process state. */
 interface Asking {
   readonly open: Map<number, Lacking>;
-  /** Peers that did not answer when they were asked last. */
+  /** Peers that did not respond to the last call. */
   readonly silent: Set<string>;
-  /** Peers of which an answer is still to come. */
+  /** Peers with a sync request in flight. */
   readonly asked: Set<string>;
 }
 
@@ -70,7 +69,7 @@ function follow(
     if (effect.kind !== 'respond') continue;
     const lacking = open.get(effect.request);
     open.delete(effect.request);
-    // Another node has answered, and was looked at when it did.
+    // A forwarded response was checked on the node that produced it.
     if (lacking === undefined || effect.response.from !== undefined) continue;
     const isRefused = effect.response.status === 404 && problemOf(effect.response) === 'malformed';
     const [holder] = [...lacking.holders].filter((name) => !silent.has(name));
@@ -81,7 +80,7 @@ function follow(
   return finding;
 }
 
-/** Of a request for what its node does not have: who has it and could be asked. */
+/** For a request whose object is missing locally, finds the holders that could be asked. */
 function lackingOf(
   { silent, asked }: Asking,
   web: Parameters<typeof factsOf>[0],
@@ -96,7 +95,7 @@ function lackingOf(
   const holders = world.cluster.filter((other) => {
     const isKnown = disk.get('node', other.id)?.fields['status'] === 'member';
     const mayBeAsked = isKnown && !silent.has(other.id) && !asked.has(other.id);
-    // A copy under another one's id cannot ask it, and nobody can tell which of them he asks.
+    // A clone shares its original's id: neither can call the other, and callers may reach either.
     const isOne = world.nodes.filter((node) => node.id === other.id).length === 1;
     return other.id !== ownId && isOne && mayBeAsked && other.disk.get(kind, id) !== undefined;
   });

@@ -1,6 +1,6 @@
-// Is a key that was reported as compromised certified never again, by any node that has heard of it?
-// Sees: a certificate that a node makes although it knows of the report, also where it was asked for before.
-// Cannot see: nodes that have yet to hear of it, which may make one. Excuses: nothing.
+// Checks that a node never certifies a key once it knows that the key was reported compromised,
+// even if issuance was requested before the report.
+// Allows: issuance on nodes that the report has not reached yet.
 
 import type { Record } from '../../core/crdt/record.ts';
 import { certificateSpec } from '../../core/object/records.ts';
@@ -8,7 +8,7 @@ import { type Checker, type Finding, type Observed, perProcess } from '../check/
 import { originOf, recordText, storyOf } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
-/** What one process knows, by id. */
+/** The ids that one process knows. */
 interface AtNode {
   readonly reported: Set<string>;
   readonly certificates: Set<string>;
@@ -51,7 +51,7 @@ function note({ reported, certificates }: AtNode, record: Record): void {
   if (isMade(record)) certificates.add(record.id);
 }
 
-/** That a certificate was replaced can be known before the certificate itself. */
+/** The note that a certificate was replaced can arrive before the certificate. */
 function isMade({ kind, fields }: Record): boolean {
   return kind === 'certificate' && fields['made'] !== undefined;
 }

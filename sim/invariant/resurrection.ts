@@ -1,7 +1,6 @@
-// Does anything come back that a node deleted, or removed for good because it expired?
-// Sees: a key of a tombstone, or a removed one, that is stored again on the same node. Cannot see: a deletion that a node
-// never took part in. Excuses: a disk that somebody exchanged; a record removed by a clock that ran
-// ahead, which is right to come back.
+// Checks that a deleted or swept record is never stored again on the same node.
+// Misses: deletions that the node never saw. Allows: replaced disks; a record swept early by a fast
+// clock, which should come back.
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import { isDeletable, isTombstone } from '../../core/crdt/schema.ts';

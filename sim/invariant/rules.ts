@@ -1,9 +1,9 @@
-// Are the rules of the operator kept on every node, whoever made the account? A node begins no order and
-// signs no certificate for a name that they close, and nobody has more than they allow in an hour, or is turned
-// away before that.
-// Sees: orders and signatures for closed names, one order, account or mail too many, refusals for which there was room.
-// Cannot see: what one client has on nodes that have not heard of each other.
-// Excuses: what was there before a process began, which does not count.
+// Checks that every node enforces the name policy and rate limits, wherever the account was
+// created. No order is created or certificate signed for a forbidden name, and hourly limits are
+// neither exceeded nor applied early.
+// Detects: orders and signatures for forbidden names; one order, account or email too many; rate
+// limit errors below the limit. Misses: usage on nodes that have not synced yet.
+// Allows: usage from before the process started, which does not count.
 
 import type { IssueRequest } from '../../core/contract/issuance.ts';
 import type { Policy } from '../../core/contract/policy.ts';
@@ -18,18 +18,18 @@ import { isClosedNow, mayOrder } from '../check/model-rules.ts';
 import type { WorldView } from '../world/world.ts';
 
 const HOUR_MS = 3_600_000;
-/** Who is turned away waits for so much too long at most. */
+/** The most by which a rate limit may outlast its hour. */
 const SLOT_MS = 300_000;
 const COUNTED = new Set(['order', 'account', 'authorization']);
 const ROUTES = new Set(['new-order', 'new-account', 'new-authz']);
 
-/** What one process knows. */
+/** Per-process state. */
 interface AtNode {
   policy: Policy;
   readonly known: Set<string>;
   /** The account of each order that it has written, durably or not. */
   readonly accounts: Map<string, string>;
-  /** When there was another one of an account, a name or a client, by the clock of the node. */
+  /** Event times on the node's clock, by rate limit key (account, name, client and so on). */
   readonly moments: Map<string, number[]>;
   readonly open: Map<number, { readonly account: string | undefined; readonly client: string }>;
 }
@@ -85,7 +85,7 @@ function follow(
   return finding;
 }
 
-/** The rules in force when the signer is called count, whenever the order was placed. */
+/** The policy at signing time applies, whenever the order was placed. */
 function signing(
   { policy, accounts }: AtNode,
   { order, identifiers }: IssueRequest,
@@ -100,7 +100,7 @@ function signing(
   return closed && found(world, node, order, `n${node} signs for ${closed.value}, which is closed`);
 }
 
-/** Why a node should not have made this. */
+/** Why the node should not have created this record, if it should not. */
 function faultOf(
   { policy, moments }: AtNode,
   record: Record,
@@ -125,7 +125,7 @@ function accountOf(record: Record, { nodes }: WorldView, node: number): Record |
   return nodes[node]!.disk.get('account', account);
 }
 
-/** How often within an hour there may be one of these. */
+/** The hourly limits that apply to a record. */
 function limitsOf(
   { rules: all, mail }: Policy,
   record: Record,
@@ -150,12 +150,12 @@ function limitsOf(
 
 function count({ moments }: AtNode, record: Record, { wallMs, monoMs }: Now): void {
   const { createdMs } = valueOf(record.fields['made']) as { readonly createdMs: number };
-  // Of one that comes late it does not matter how much there was.
+  // A record that arrives more than an hour late no longer counts.
   if (createdMs < wallMs - HOUR_MS) return;
   for (const key of keysOf(record)) moments.set(key, [...(moments.get(key) ?? []), monoMs]);
 }
 
-/** Whom or what it counts for; what is renewed without being asked counts for nobody. */
+/** The rate limit keys that a record counts against. STAR renewals count against none. */
 function keysOf(record: Record): readonly string[] {
   if (record.kind === 'account') {
     return [`registrar ${String(registerMember(record, 'made', 'client'))}`];
@@ -178,7 +178,7 @@ function keysFor(
   return [`account ${account}`, ...names.map(({ value }) => `name ${value}`), `client ${client}`];
 }
 
-/** Whether there can have been too many of anything that such a refusal is about. */
+/** Whether any limit that applies to this request may have been reached. */
 function isFull(
   { policy: { rules: all, mail }, moments }: AtNode,
   { account, client }: { readonly account: string | undefined; readonly client: string },

@@ -1,9 +1,8 @@
-// Does a client that goes on at another node find there what it has just been told was written? The
-// nonce that came with the answer names its issuer, and whoever accepts it has to know by then what
-// that answer acknowledged.
-// Sees: an accepted nonce of another node without the records that its answer came with, or with
-// less of them. Cannot see: what other answers acknowledged. Excuses: a node that has waited for the
-// records for as long as it may; a disk that somebody exchanged; what has expired.
+// Checks session consistency across nodes. A nonce names its issuer, and a node that accepts it
+// must already hold the writes acknowledged by the response that carried the nonce.
+// Detects: a peer's nonce accepted while those records are missing or stale.
+// Misses: writes acknowledged by other responses. Allows: a node whose wait for the records timed
+// out; replaced disks; expired records.
 
 import { LIMITS } from '../../core/contract/limits.ts';
 import type { Record } from '../../core/crdt/record.ts';
@@ -15,7 +14,7 @@ import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'whoever takes a nonce knows what came with it';
 
-/** What an answer acknowledged that a nonce came with. */
+/** The writes acknowledged by the response that carried a nonce. */
 interface Acknowledged {
   readonly node: number;
   readonly records: readonly Record[];
@@ -29,7 +28,7 @@ interface Open {
 
 export function sessions(): Checker {
   const acknowledged = new Map<string, Acknowledged>();
-  /** By node, the requests of its process. */
+  /** By node: the open requests of its current process. */
   const open: Map<number, Open>[] = [];
   return {
     name: 'sessions',
@@ -53,17 +52,17 @@ export function sessions(): Checker {
   };
 }
 
-/** Notes requests that bring a nonce of another node. */
+/** Tracks requests that carry another node's nonce. */
 function take(
   open: Map<number, Open>,
   acknowledged: ReadonlyMap<string, Acknowledged>,
   { node, input, now }: Observed<'step'>,
 ): void {
   if (input.kind === 'abandon') open.delete(input.request);
-  // It came back to the maker of its object.
+  // The request was handed back to its object's creator.
   if (input.kind === 'unrelayed' && input.why === 'yours') open.delete(input.request);
   if (input.kind !== 'request' || input.web.method !== 'POST') return;
-  // It was brought to whoever knows most of what it is about, and that need not be the rest.
+  // A forwarded request reaches the authority on its object, which may lack the other records.
   if (input.via !== undefined) return;
   const { nonce = '', bend } = factsOf(input.web);
   const came = acknowledged.get(nonce);
@@ -71,7 +70,7 @@ function take(
   open.set(input.request, { nonce, monoMs: now.monoMs });
 }
 
-/** Notes what an answer acknowledges that was written in the step which answers. */
+/** Records the writes that a response acknowledges, if they were made in the same step. */
 function issue(
   acknowledged: Map<string, Acknowledged>,
   { node, effects }: Observed<'step'>,
@@ -83,7 +82,7 @@ function issue(
   if (effects.some(({ kind }, other) => kind === 'respond' && other !== at)) return;
   const nonce = headerOf(answer.response, 'Replay-Nonce');
   const origin = originOf(nodes[node]!.disk);
-  // What comes behind it in the same step is of other requests, which the same input has woken.
+  // Effects after the response belong to other requests that the same input woke.
   const before = effects.slice(0, at);
   const records = before.flatMap((effect) => (effect.kind === 'persist' ? effect.records : []));
   const own = records.filter(({ dot }) => dot.origin === origin);
@@ -99,11 +98,11 @@ function judge(
   if (effect.kind !== 'respond') return undefined;
   const request = open.get(effect.request);
   open.delete(effect.request);
-  // What another node has answered need not be here.
+  // The records behind a forwarded response need not be on this node.
   if (request === undefined || effect.response.from !== undefined) return undefined;
   const { disk } = world.nodes[node]!;
   const problem = problemOf(effect.response);
-  // Others may be refused before anybody looks at their nonce.
+  // Other errors may be returned before the nonce is checked.
   const isTaken = effect.response.status < 300 || problem === 'accountDoesNotExist';
   const isLate = world.nodes[node]!.now().monoMs - request.monoMs >= LIMITS.coverageMs;
   const came = acknowledged.get(request.nonce);

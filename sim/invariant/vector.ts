@@ -1,8 +1,8 @@
-// Does whoever's version vector covers an event hold at least that event's content?
-// Sees: a vector that moves too far (after the wrong page, after a lost page, over a superseded
-// event); each event once per node, when the vector passes it. Cannot see: content lost later,
-// which durability.ts and monotonicity-stored.ts see. Excuses: what has expired; what was deleted;
-// records that a disk has lost.
+// Checks that a node holds the content of every event that its version vector covers. Each event is
+// checked once per node, when the vector passes it.
+// Detects: a vector that advances too far (after the wrong delta, after a lost delta, past a
+// superseded event). Misses: content lost later (durability.ts, monotonicity-stored.ts).
+// Allows: expired and deleted records; records lost to disk damage.
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import { isDeletable } from '../../core/crdt/schema.ts';
@@ -15,11 +15,11 @@ import type { WorldView } from '../world/world.ts';
 const SEEN = 'replica/seen/';
 
 export function vector(): Checker {
-  /** By origin, then by number. */
+  /** By origin, then by sequence number. */
   const events = new Map<string, Map<number, Record>>();
-  /** Records that a disk has lost under a vector that covers them; others may believe that vector. */
+  /** Records that a damaged disk lost while its vector covers them; peers may adopt that vector. */
   const damaged = new Set<string>();
-  /** By node, up to where its vector was checked. */
+  /** By node: how far its vector has been checked. */
   const checked: Map<string, number>[] = [];
   return {
     name: 'vector',
@@ -85,7 +85,7 @@ function uncovered(
   return undefined;
 }
 
-/** Forgets the events of records that are no longer on a disk whose vector speaks for them. */
+/** Drops the events of records that are missing from a disk whose vector covers them. */
 function noteDamage(
   damaged: Set<string>,
   events: Map<string, Map<number, Record>>,
@@ -103,7 +103,7 @@ function noteDamage(
   }
 }
 
-/** Forgets events that went with a disk: nobody has what they brought. */
+/** Drops events that were lost with a disk, so that no node has their content. */
 function forgetLost(events: Map<string, Map<number, Record>>, world: WorldView): void {
   const isThere = ({ kind, id, fields }: Record): boolean => {
     return world.nodes.some(({ disk }) => {
