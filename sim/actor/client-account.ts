@@ -1,6 +1,6 @@
-// What clients do besides getting certificates: accounts (RFC 8555 §7.3), key change (§7.3.5),
-// deactivation (§7.3.6, §7.5.2), revocation three ways (§7.6), and looking at what they have.
-// Invariant: a client that lost an answer finds out what happened before it goes on.
+// Client flows other than issuance: accounts (RFC 8555 §7.3), key change (§7.3.5), deactivation
+// (§7.3.6, §7.5.2), the three kinds of revocation (§7.6), and fetching existing resources.
+// Invariant: a client that lost a response finds out what happened before it continues.
 
 import type { JsonObject } from '../../core/lib/json.ts';
 import type { SimKey } from '../lib/crypto.ts';
@@ -23,7 +23,7 @@ const KID = stream('client.external-key');
 const FORGED = stream('client.forged-binding');
 
 export const ACCOUNT_STAGES: Stages = {
-  /** Every flow begins here: without an account there is nothing to do. */
+  /** Every flow starts here, and creates an account if the client has none. */
   account: {
     ask: ({ client, flow, world }) => {
       if (client.account !== undefined) return go(firstStage(flow.operation));
@@ -47,7 +47,7 @@ export const ACCOUNT_STAGES: Stages = {
         flow.memory.isUnbound = true;
         return go('account');
       }
-      // The key was given up, here or by a key change; a person would make another one.
+      // The key was retired by deactivation or a key change, so a user would create a new one.
       startOver(world, client);
       return flow.mustSucceed ? go('account') : failure(response);
     },
@@ -78,7 +78,7 @@ export const ACCOUNT_STAGES: Stages = {
       const { client, flow, world } = scene;
       const key = keyFor(scene);
       flow.memory.newKey = key;
-      // If the answer is lost, the account may have either key.
+      // If the response is lost, the account may have either key.
       keep(client.otherKeys, key, MAX_KEYS);
       const payload = keyChangePayload(world.baseUrl, client, key);
       return { target: '/acme/key-change', payload, inner: { key } };
@@ -101,7 +101,7 @@ export const ACCOUNT_STAGES: Stages = {
       return { target: pathOf(world, client.account!), payload: { status: 'deactivated' } };
     },
     take: ({ client, world }, response) => {
-      // 401: it is deactivated already, by a request whose answer was lost.
+      // 401: an earlier request, whose response was lost, already deactivated it.
       if (response.status !== 200 && response.status !== 401) return failure(response);
       startOver(world, client);
       return done('deactivated');
@@ -132,7 +132,7 @@ export const ACCOUNT_STAGES: Stages = {
       const held = pick(scene, scene.client.certificates);
       if (held === undefined) return done('nothing to download');
       const full = scene.flow.with['full'] === true ? '/full' : '';
-      // Before the query, which names the maker.
+      // Insert the suffix before the query, which names the creator node.
       const target = pathOf(scene.world, held.url).replace(/(?=\?)|$/, full);
       return { target, payload: 'look' };
     },
@@ -160,13 +160,13 @@ export const ACCOUNT_STAGES: Stages = {
     take: ({ flow }, response) => {
       const isRevoked = response.status === 200 || problemOf(response) === 'alreadyRevoked';
       if (!isRevoked) return failure(response);
-      // Who only controls the names says nothing of the key.
+      // An account that only controls the names cannot report the key as compromised.
       if (flow.with['by'] !== 'other') flow.memory.target!.isStolen = true;
       return go('list');
     },
   },
 
-  /** Whoever revokes looks whether the list says so. */
+  /** Fetches the CRL, as a client does after revoking. */
   list: {
     ask: () => ({ target: '/ca/crl' }),
     take: (_, response) => (response.status === 200 ? done('list') : failure(response)),
@@ -178,7 +178,7 @@ export const ACCOUNT_STAGES: Stages = {
   },
 };
 
-/** With an external account key that others may have, too; some have noted its secret wrongly. */
+/** Adds an EAB key that other clients may also use, sometimes with the wrong secret. */
 function bound(world: World, client: ClientState, ask: Ask): Ask {
   const { draws } = world;
   const { index, keysMade } = client;
@@ -202,7 +202,7 @@ function boundBy(
   return { ...ask, payload, inner: { kid, isForged } };
 }
 
-/** Where a flow goes once there is an account. */
+/** The stage that follows account creation. */
 function firstStage(operation: string): string {
   return operation === 'certificate' ? 'order' : operation;
 }

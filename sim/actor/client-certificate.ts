@@ -1,6 +1,6 @@
-// The way to a certificate as real clients go it (RFC 8555 §7.4): order, authorizations one by one,
-// challenge, polling, finalize, polling, download; and the first half of it for pre-authorization.
-// Invariant: whatever a client sees on its way, it asks for nothing that a real one would not.
+// The issuance flow as real clients run it (RFC 8555 §7.4): order, each authorization in turn,
+// challenge, polling, finalize, polling, download. Pre-authorization reuses the first half.
+// Invariant: whatever responses it gets, a client sends only requests that a real one would.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { Identifier } from '../../core/contract/identifier.ts';
@@ -26,21 +26,21 @@ import { renewalWish } from './client-subscription.ts';
 import { bodyOf, headerOf, problemOf } from './exchange-facts.ts';
 import { PROPAGATION_US } from './internet.ts';
 
-/** Looks at one thing before a client gives up on it. */
+/** How often a client polls one resource before giving up. */
 const MAX_POLLS = 60;
-/** How long a record is good that says when it ends. */
+/** The lifetime of a dns-persist-01 record that has an expiry. */
 const RECORD_MS = 60_000;
-/** What a client remembers of each kind. */
+/** How many orders, authorizations and certificates a client remembers. */
 const KEPT = 20;
 
-/** What can be wrong with the first certificate request of a flow. */
+/** Possible mistakes in the first CSR of a flow. */
 export const MISTAKES = ['none', 'a name too many', 'a name too few', 'the account key'] as const;
 
 interface Challenge {
   readonly type: OfferedType;
   readonly url: string;
   readonly token: string;
-  /** Of dns-persist-01. */
+  /** Only for dns-persist-01. */
   readonly accounturi?: string;
 }
 
@@ -72,12 +72,12 @@ export const CERTIFICATE_STAGES: Stages = {
     },
     take: ({ flow, client }, response) => {
       if (response.status !== 201 && flow.memory.replaces !== undefined) {
-        // RFC 9773 §5: whoever may not replace a certificate can have another one all the same.
+        // RFC 9773 §5: a client that may not replace a certificate can still order a new one.
         flow.memory.replaces = undefined;
         return go('order');
       }
       if (response.status !== 201 && flow.memory.profile !== 'none') {
-        // As clients do that prefer a profile and do not insist on it.
+        // Fall back to the default, like clients that prefer a profile but do not require it.
         flow.memory.profile = 'none';
         return go('order');
       }
@@ -109,7 +109,7 @@ export const CERTIFICATE_STAGES: Stages = {
     },
   },
 
-  /** Looks at the next authorization and puts up the answer to its challenge. */
+  /** Fetches the next authorization and publishes the response to its challenge. */
   authorization: {
     ask: ({ flow, world }) => {
       const { authorizations = [], at = 0 } = flow.memory;
@@ -137,7 +137,7 @@ export const CERTIFICATE_STAGES: Stages = {
       return { target: pathOf(world, memory.challenge!), payload };
     },
     take: (scene, response) => {
-      // It may have been decided meanwhile: by a request whose answer was lost.
+      // An earlier request, whose response was lost, may already have decided it.
       const isGone = response.status === 400 && problemOf(response) === 'malformed';
       if (response.status !== 200 && !isGone) return failure(response);
       if (scene.flow.memory.second !== undefined) return go('second-challenge');
@@ -145,7 +145,7 @@ export const CERTIFICATE_STAGES: Stages = {
     },
   },
 
-  /** Some answer two challenges at once, which is one too many, and get on with the first. */
+  /** Some clients wrongly respond to a second challenge too, then continue with the first. */
   'second-challenge': {
     ask: ({ flow: { memory }, world }) => {
       return { target: pathOf(world, memory.second!), payload: {} };
@@ -223,7 +223,7 @@ function rightRequest({ flow: { memory }, world, client }: Scene): CertificateRe
   return requestOf(world, memory.identifiers!, memory.leaf);
 }
 
-/** Some clients ask for a name too many or too few, or with the key of their account. */
+/** The first CSR may have a name too many or too few, the account key, or another key type. */
 function firstRequest(scene: Scene): CertificateRequest {
   const { flow, world, client } = scene;
   const names = flow.memory.identifiers!;
@@ -236,7 +236,7 @@ function firstRequest(scene: Scene): CertificateRequest {
     case 'the account key':
       return requestOf(world, names, client.key);
     case 'another kind of key':
-      // Without that profile it is as good as any.
+      // This key type is wrong only under the profile that restricts key types.
       flow.memory.leaf = { ...key, keyType: 'rsa:2048' };
       return requestOf(world, names, flow.memory.leaf);
     default:
@@ -252,11 +252,11 @@ function requestOf(
   return { csr: crypto.encodeCsr(names, key), names, key };
 }
 
-/** Some clients are for mail; and some run on a device that has a number, and want it in the certificate. */
+/** Some flows order for an email address, and some add their device's permanent identifier. */
 function wantedNames({ flow, client, world }: Scene): readonly Identifier[] {
   const names = flow.with['identifiers'] as unknown as readonly Identifier[];
   if (flow.with['mails'] === true) {
-    // Who has two mailboxes gets more mails than one of them may have.
+    // With two mailboxes, an account can hit its own email limit before either mailbox's.
     const box = world.options.rules === 1 && flow.number % 2 === 1 ? '-at-home' : '';
     return [{ type: 'email', value: `Client-${client.index}${box}@mail.example` }];
   }
@@ -264,7 +264,7 @@ function wantedNames({ flow, client, world }: Scene): readonly Identifier[] {
   return [...names, { type: 'permanent-identifier', value: `device-${client.index}` }];
 }
 
-/** A defective node may answer with something else; checkers say so, and the run goes on. */
+/** Tolerates a malformed order from a defective node: checkers report it, and the run continues. */
 function takeOrder(memory: Scene['flow']['memory'], body: JsonObject): void {
   memory.authorizations = (body['authorizations'] ?? []) as readonly string[];
   memory.finalize = String(body['finalize']);
@@ -276,7 +276,7 @@ function nextAuthorization({ flow }: Scene): Next {
   return go('authorization');
 }
 
-/** Publishes the answer to one of the challenges, unless this client forgets to. */
+/** Publishes the response to one of the challenges, unless this flow forgets to. */
 function prepare(scene: Scene, body: JsonObject): Next {
   const { flow, client, internet } = scene;
   const challenges = body['challenges'] as unknown as readonly Challenge[];
@@ -300,7 +300,7 @@ function prepare(scene: Scene, body: JsonObject): Next {
     internet.post.tell(url.split('/').at(-2)!, { token, thumbprint });
     return go('challenge');
   }
-  // A record of a client that stays can be at its domain, and can say when it ends.
+  // A dns-persist-01 record can be at the client's parent domain, and can have an expiry.
   const isStaying = type === 'dns-persist-01' && scene.world.options.rules === 1;
   const domain = `c${client.index}.example`;
   const isBelow = isStaying && name.endsWith(`.${domain}`);
@@ -311,7 +311,7 @@ function prepare(scene: Scene, body: JsonObject): Next {
   const ends = isStaying && !flow.mustSucceed && flow.number % 3 === 0;
   const untilMs = ends ? EPOCH_MS + Math.floor(scene.world.nowUs / MS) + RECORD_MS : undefined;
   if (!forgets) internet.publish(type, place, token, keyAuthorization, untilMs);
-  // Some wait until name servers agree; the others find out why one should.
+  // Some clients wait for DNS propagation; the others risk a failed validation.
   const waits = isForDomains(type) && (flow.mustSucceed || flow.with['hastes'] !== true);
   return go('challenge', waits ? PROPAGATION_US : 0);
 }
@@ -320,12 +320,12 @@ function withdraw({ flow, internet }: Scene): void {
   const { published } = flow.memory;
   if (published === undefined) return;
   const { type, name, token, keyAuthorization } = published;
-  // The record is there to stay.
+  // Persistent records stay published.
   if (type === 'dns-persist-01') return;
   internet.withdraw(type, name, token, keyAuthorization);
 }
 
-/** Where an order's status leads. */
+/** Chooses the next stage from an order's status. */
 function follow(scene: Scene, response: WebResponse): Next {
   const { memory } = scene.flow;
   const body = bodyOf(response);

@@ -1,6 +1,6 @@
-// What the stages of a client's flows have in common: what they get to work with, where they can go
-// next, and the reading of answers.
-// Invariant: a stage decides by the answer and the client's data alone.
+// Types and helpers shared by the stages of client flows: their context, their transitions and the
+// reading of responses.
+// Invariant: a stage's decision depends only on the response and the client's state.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { MS } from '../lib/clock.ts';
@@ -20,20 +20,20 @@ export interface Scene {
   readonly others: readonly ClientState[];
 }
 
-/** The next stage, perhaps after a while; or the end, which is a success or not. */
+/** The next stage, optionally after a delay, or the outcome of the flow. */
 export type Next =
   | { readonly go: string; readonly afterUs?: number }
   | { readonly end: 'done' | 'refused' | 'lost'; readonly why: string };
 
 export interface Stage {
-  /** What to ask; or where to go without asking anything. */
+  /** The request to send, or a transition that needs no request. */
   ask(scene: Scene): Ask | Next;
   take(scene: Scene, response: WebResponse): Next;
 }
 
 export type Stages = { readonly [stage: string]: Stage };
 
-/** Keys by who has or had them. */
+/** The keys that a flow can choose, by who holds or held them. */
 export const KEYS = ['new', 'own', 'former', 'taken', 'given up', 'stolen'] as const;
 
 export function isNext(outcome: Ask | Next): outcome is Next {
@@ -52,17 +52,17 @@ export function refused(why: string): Next {
   return { end: 'refused', why };
 }
 
-/** The answer says no, and asking again would not help. */
+/** Ends the flow after an error that a retry would not fix. */
 export function failure(response: WebResponse): Next {
   return refused(`${response.status} ${problemOf(response) ?? ''}`);
 }
 
-/** The one of a list that the flow's `pick` counts to; undefined when there is none. */
+/** The list element that the flow's `pick` selects; undefined if the list is empty. */
 export function pick<T>({ flow }: Scene, list: readonly T[]): T | undefined {
   return list.length === 0 ? undefined : list[Number(flow.with['pick'] ?? 0) % list.length];
 }
 
-/** The key that the flow's `key` names: unless it says otherwise, one that nobody has had. */
+/** The key that the flow's `key` selects; by default a fresh one. */
 export function keyFor(scene: Scene): SimKey {
   const { client, flow, world } = scene;
   const others = scene.others.filter((other) => other !== client);
@@ -97,7 +97,7 @@ export function pathOf(world: World, url: string): string {
   return url.slice(world.baseUrl.length);
 }
 
-/** How long this client waits before it looks again. */
+/** How long this client waits before it polls again. */
 export function pollUs({ client }: Scene, response: WebResponse): number {
   const ownUs = client.habits.pollMs * MS;
   return client.habits.heedsRetryAfter ? Math.max(ownUs, retryAfterUs(response)) : ownUs;

@@ -1,7 +1,7 @@
-// Clients that try what they must not: requests bent out of shape, what belongs to somebody else, what
-// there is not, their own things at the wrong time, and keys that are taken.
-// Invariant: whatever comes of it, the client goes on as the one it was. Never here: what a right
-// answer is (sim/check/model.ts).
+// Misbehaving clients: malformed requests, requests for other accounts' resources or for missing
+// ones, requests for their own at the wrong time, and keys that are already in use.
+// Invariant: whatever the outcome, the client keeps its account and key.
+// The correct responses are defined in sim/check/model.ts.
 
 import type { JsonObject } from '../../core/lib/json.ts';
 import {
@@ -18,11 +18,11 @@ import type { Ask } from './client-request.ts';
 import type { ClientState } from './client-state.ts';
 import type { Bend } from './exchange-facts.ts';
 
-/** What can be reached for: the URLs that a client knows, and what is asked there. */
+/** A target: the URLs that a client knows, and the request to send there. */
 interface Prey {
   readonly of: (client: ClientState) => readonly string[];
   readonly path?: (path: string) => string;
-  /** Absent: it is asked for without a signature. */
+  /** Absent for an unsigned GET. */
   readonly payload?: JsonObject | 'look';
 }
 
@@ -47,7 +47,7 @@ const PREY: { readonly [what: string]: Prey } = {
 
 export const PREY_NAMES: readonly string[] = Object.keys(PREY);
 
-/** Of orders that are renewed without being asked. */
+/** Targets for STAR orders. */
 const RENEWED: { readonly [what: string]: Prey } = {
   'renewed certificate': { of: ({ orders }) => orders, path: certificateOf, payload: 'look' },
   'open certificate': { of: ({ orders }) => orders, path: certificateOf },
@@ -78,7 +78,7 @@ export const TRESPASS_STAGES: Stages = {
     take: outcomeOf,
   },
 
-  /** Asks for the account of a key: of one that has been given up, that is taken, or of none. */
+  /** Sends new-account with a key that may be retired, in use or fresh. */
   register: {
     ask: (scene): Ask => {
       const { existing, agrees } = scene.flow.with;
@@ -105,7 +105,7 @@ function outcomeOf(_: Scene, { status }: { readonly status: number }): Next {
   return status >= 400 ? done('refused') : refused('it was accepted');
 }
 
-/** The same path with an id that nobody has; it begins as ids of that node do. */
+/** The same path with a nonexistent id that keeps the creator node's prefix. */
 function unknown(path: string): string {
   return path.replace(/[^/?]+(?=\?|$)/, (id) => id.slice(0, 8).padEnd(id.length, '0'));
 }

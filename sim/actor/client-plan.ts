@@ -1,6 +1,6 @@
-// Which flows the clients of a seed begin, and when: one table of operations with their weights and
-// what each is drawn with. Invariant: draws are keyed by client and count, so a flow that is taken
-// out shifts no other.
+// Plans which flows the clients of a seed start, and when, from a table of operations with their
+// weights and random parameters.
+// Invariant: draws are keyed by client and count, so removing one flow does not shift the others.
 
 import type { Json } from '../../core/lib/json.ts';
 import { HOUR, SECOND } from '../lib/clock.ts';
@@ -51,7 +51,7 @@ const OPERATIONS: readonly Operation[] = [
   { name: 'trespass', weight: 5, draw: drawTrespass },
 ];
 
-/** What some flows are about instead, where there are rules. */
+/** Parameter overrides for runs with an issuance policy (`rules`). */
 const RULED: { readonly [operation: string]: Operation['draw'] } = {
   certificate: drawRuled,
   'new-authorization': (sequence, client) => {
@@ -66,7 +66,7 @@ const RULED: { readonly [operation: string]: Operation['draw'] } = {
 
 const WEIGHT = OPERATIONS.reduce((sum, { weight }) => sum + weight, 0);
 
-/** Flows of all clients during the safety phase. */
+/** Plans the flows of all clients for the safety phase. */
 export const planClients: Planner = (draws, options) => {
   const decisions: ClientDecision[] = [];
   for (let client = 0; client < options.clients; client++) {
@@ -83,7 +83,7 @@ function planClient(draws: Draws, options: Options, client: number): readonly Cl
   for (let count = 0; ; count++) {
     atUs += 1 + draws.exponential(meanUs, GAP, client, count);
     if (atUs >= options.safetySecs * SECOND) return decisions;
-    // The first thing a client is set up for is a certificate.
+    // A client's first flow always orders a certificate.
     const at = count === 0 ? 0 : draws.below(WEIGHT, WHAT, client, count);
     const { name, draw } = operationAt(at);
     const sequence = draws.sequence(FLOW, client * 65_536 + count);
@@ -103,7 +103,7 @@ function operationAt(weight: number): Operation {
   return OPERATIONS[0]!;
 }
 
-/** One to four names, some of them wildcards, addresses, or names others prove as well. */
+/** One to four names, including wildcards, IP addresses and names shared with other clients. */
 function drawCertificate(sequence: Sequence, client: number): With {
   const count = 1 + (sequence.below(2) === 0 ? 0 : sequence.below(4));
   const names = new Map<string, With>();
@@ -125,7 +125,7 @@ function drawCertificate(sequence: Sequence, client: number): With {
   };
 }
 
-/** Hosts below a domain that some would rather prove, keys of a certain kind, and odd renewals. */
+/** Subdomain orders, restricted key types, a requested notBefore, and unusual STAR terms. */
 function drawRuled(sequence: Sequence, client: number): With {
   const count = 1 + sequence.below(3);
   const domain = sequence.pick([undefined, `c${client}.example`, `c${client}.example`]);
@@ -178,7 +178,7 @@ function drawRevocation(sequence: Sequence): With {
   return { by, pick: sequence.below(1000) };
 }
 
-/** Mostly a new one. */
+/** Usually a fresh key. */
 function drawKey(sequence: Sequence): With {
   const key = sequence.below(2) === 0 ? 'new' : sequence.pick(KEYS);
   return { key, pick: sequence.below(1000) };

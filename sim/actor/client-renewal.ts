@@ -1,7 +1,7 @@
-// Renewal as RFC 9773 has it: a client asks when a certificate is best renewed, and says in its order
-// which one that is to replace. Some name one that is not theirs, that there is not, or that is for
-// other names.
-// Invariant: who may not replace a certificate orders as if it had said nothing.
+// Renewal with ARI (RFC 9773): a client fetches the renewal window, then orders with `replaces`.
+// Some clients name a certificate that belongs to another account, does not exist, or is for other
+// names.
+// Invariant: a client whose `replaces` is rejected orders again without it.
 
 import type { Identifier } from '../../core/contract/identifier.ts';
 import { fromBase64Url } from '../../core/lib/bytes.ts';
@@ -24,7 +24,7 @@ export const RENEWAL_STAGES: Stages = {
       if (flow.with['keepsKey'] === true) flow.memory.leaf = held.key;
       return { target: `/acme/renewal-info/${flow.memory.replaces}` };
     },
-    // Certificates of a simulation are young: whatever the answer is, it is time to renew.
+    // Simulated certificates are never old enough, so renew whatever the window says.
     take: () => go('order'),
   },
 };

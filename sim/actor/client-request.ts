@@ -1,6 +1,6 @@
-// Requests as clients make them: the JWS of RFC 8555 §6.2, signed with an account key, a bare key
-// or the key of a certificate, and bent when that is wanted.
-// Invariant: what a request says is noted beside it.
+// Builds client requests: a JWS (RFC 8555 §6.2) signed with an account key, a bare key or a
+// certificate's key, and deliberately malformed on demand.
+// Invariant: every request is recorded with its parsed metadata (exchange-facts.ts).
 
 import type { WebRequest } from '../../core/contract/input.ts';
 import { toBase64Url, toUtf8 } from '../../core/lib/bytes.ts';
@@ -10,15 +10,15 @@ import type { World } from '../world/world.ts';
 import type { ClientState } from './client-state.ts';
 import { type Bend, type Inner, noteRequest, routeOf } from './exchange-facts.ts';
 
-/** What is to be asked, before it has a nonce and a signature. */
+/** A request before it has a nonce and a signature. */
 export interface Ask {
   readonly target: string;
   /** Absent: a plain GET. `look`: POST-as-GET. */
   readonly payload?: JsonObject | 'look';
-  /** Signs as a bare key instead of the account: its own for new accounts, or a certificate's. */
+  /** Signs with `jwk` instead of `kid`: the client's key for new-account, or a certificate's. */
   readonly bareKey?: SimKey;
   readonly bend?: Bend;
-  /** What is signed inside the payload. */
+  /** The signed object nested in the payload. */
   readonly inner?: Inner;
   readonly method?: 'GET' | 'HEAD';
 }
@@ -29,7 +29,7 @@ const BAD_NONCES: { readonly [B in Bend]?: (client: ClientState) => string } = {
   'used-nonce': ({ usedNonce }) => usedNonce ?? FORGED_NONCE,
 };
 
-/** A request without signature. */
+/** An unsigned request. */
 export function plainRequest(target: string, method: 'GET' | 'HEAD' = 'GET'): WebRequest {
   const web: WebRequest = { method, target, contentType: '', body: '' };
   noteRequest(web, {
@@ -44,7 +44,6 @@ export function plainRequest(target: string, method: 'GET' | 'HEAD' = 'GET'): We
   return web;
 }
 
-/** A signed request. */
 export function signedRequest(
   baseUrl: string,
   client: ClientState,
@@ -87,7 +86,7 @@ export function keyChangePayload(baseUrl: string, client: ClientState, newKey: S
   return signedJws(newKey, header, JSON.stringify(payload), undefined);
 }
 
-/** An external account binding (RFC 8555 §7.3.4): the account's key, under the secret of `kid`. */
+/** An external account binding (RFC 8555 §7.3.4): the account key, MACed with the EAB secret. */
 export function externalBinding(
   { baseUrl, crypto }: Pick<World, 'baseUrl' | 'crypto'>,
   { jwk }: SimKey,

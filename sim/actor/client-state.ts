@@ -1,8 +1,8 @@
-// One ACME client as plain data: its keys, its account, its habits, what it holds, and the flows it
-// has under way. Flows move from stage to stage; a table elsewhere says what each stage asks and
-// what it makes of the answer.
-// Invariant: all that a client knows is here, so two runs that agree on this data agree on what
-// happens next.
+// The state of one ACME client as plain data: keys, account, habits, resources and running flows.
+// Flows move through stages, and the stage tables (client.ts) define each stage's request and how
+// its response is handled.
+// Invariant: this is all of a client's state, so two runs that agree on it agree on what the client
+// does next.
 
 import type { Identifier } from '../../core/contract/identifier.ts';
 import type { ChallengeType } from '../../core/contract/validation.ts';
@@ -16,20 +16,20 @@ import type { World } from '../world/world.ts';
 const HABITS = stream('client.habits');
 const NODE = stream('client.node');
 
-/** How a client goes about things; real ones differ in all of these. */
+/** Behavior in which real clients differ. */
 export interface Habits {
-  /** Between two looks at something that is not done yet. */
+  /** The polling interval. */
   readonly pollMs: number;
   /** Waits as long as Retry-After says. */
   readonly heedsRetryAfter: boolean;
-  /** Keeps nonces of answers; otherwise asks for a new one each time. */
+  /** Pools the nonces from responses; otherwise keeps only the latest. */
   readonly poolsNonces: boolean;
   readonly challenge: ChallengeType;
-  /** Sends `{"resource": …}`-like additional members, which a server ignores. */
+  /** Sends extra members, which a server must ignore. */
   readonly isTalkative: boolean;
-  /** Asks again for what is under way, instead of looking at it. */
+  /** Repeats a challenge or finalize request instead of polling. */
   readonly insists: boolean;
-  /** Has an external account key for each account it makes; it may not be the only one. */
+  /** Registers with an EAB key, which other clients may also be using. */
   readonly isBound: boolean;
 }
 
@@ -39,18 +39,18 @@ export interface HeldCertificate {
   readonly der: string;
   readonly key: SimKey;
   readonly identifiers: readonly Identifier[];
-  /** It was revoked because somebody else has its key. */
+  /** It was revoked for key compromise. */
   isStolen: boolean;
 }
 
-/** A CSR, and what it says. */
+/** A CSR and its contents. */
 export interface CertificateRequest {
   readonly csr: string;
   readonly names: readonly Identifier[];
   readonly key: SimKey;
 }
 
-/** What a flow has found out so far. */
+/** What a flow has learned so far. */
 export interface Memory {
   identifiers?: readonly Identifier[];
   order?: string;
@@ -59,7 +59,7 @@ export interface Memory {
   /** Index into `authorizations`. */
   at?: number;
   challenge?: string;
-  /** Another one of the same authorization, for who answers two. */
+  /** A second challenge of the same authorization, for clients that respond to two. */
   second?: string | undefined;
   published?: {
     readonly type: ChallengeType;
@@ -67,9 +67,9 @@ export interface Memory {
     readonly token: string;
     readonly keyAuthorization: string;
   };
-  /** What the device attests, in answer to the challenge. */
+  /** The device's attestation, sent as the challenge response. */
   attested?: { readonly attObj: string } | undefined;
-  /** The domain above a name at which its record is, for dns-persist-01. */
+  /** The ancestor domain that holds the name's dns-persist-01 record. */
   above?: string | undefined;
   certificate?: string;
   /** The renewal identifier of the certificate that the order is to replace. */
@@ -79,17 +79,17 @@ export interface Memory {
   /** The certificate to be revoked. */
   target?: HeldCertificate;
   request?: CertificateRequest | undefined;
-  /** The first certificate request was refused; now it has to be right. */
+  /** The first CSR was rejected, so the next one must be correct. */
   isCorrected?: boolean;
   leaf?: SimKey | undefined;
   newKey?: SimKey;
   contact?: readonly string[];
-  /** The server did not take its external account binding. */
+  /** The server rejected the external account binding. */
   isUnbound?: boolean;
-  /** The server takes no account without one. */
+  /** The server requires an external account binding. */
   mustBind?: boolean;
   polls?: number;
-  /** How often it has fetched a certificate that is renewed for it. */
+  /** How often it has fetched its STAR certificate. */
   fetches?: number;
 }
 
@@ -97,13 +97,13 @@ export interface Flow {
   readonly number: number;
   readonly operation: string;
   readonly with: JsonObject;
-  /** One that has to succeed at last, because nothing fails any more. */
+  /** The flow runs after faults have stopped, so it must eventually succeed. */
   readonly mustSucceed: boolean;
   stage: string;
   memory: Memory;
-  /** Requests of this stage that came to nothing. */
+  /** Failed requests in this stage. */
   failures: number;
-  /** badNonce answers in a row. */
+  /** Consecutive badNonce responses. */
   badNonces: number;
   /** Keys tried in a row because a signature did not verify. */
   keysTried: number;
@@ -114,18 +114,18 @@ export interface ClientState {
   readonly habits: Habits;
   /** The node it stays with when clients are sticky. */
   readonly node: number;
-  /** From where it comes, where rules are about that. */
+  /** Its IP address, in runs with rate limits. */
   readonly address: string | undefined;
   key: SimKey;
-  /** Keys the account may have instead: of key changes whose answer was lost. */
+  /** Keys that the account may have instead, from key changes whose response was lost. */
   otherKeys: SimKey[];
-  /** Keys that it has given up. */
+  /** Keys that it has retired. */
   readonly formerKeys: SimKey[];
   keysMade: number;
   /** URL of its account. */
   account: string | undefined;
   readonly nonces: string[];
-  /** One that was good once. */
+  /** A nonce that was already accepted once. */
   usedNonce: string | undefined;
   readonly certificates: HeldCertificate[];
   /** URLs of authorizations and orders it has seen. */
@@ -133,11 +133,11 @@ export interface ClientState {
   readonly orders: string[];
   readonly running: Set<Flow>;
   readonly waiting: Flow[];
-  /** Requests made so far: the index of its draws. */
+  /** The number of requests so far, which indexes its random draws. */
   requests: number;
 }
 
-/** Keys of each sort that a client remembers. */
+/** How many former keys, and how many candidate keys, a client remembers. */
 export const MAX_KEYS = 4;
 const POLLS_MS = [250, 1000, 2000, 5000] as const;
 
@@ -177,7 +177,7 @@ export function newFlow(
   return { ...flow, memory: {}, failures: 0, badNonces: 0, keysTried: 0 };
 }
 
-/** Begins anew with a key and no account. */
+/** Starts over with a fresh key and no account. */
 export function startOver(world: World, client: ClientState): void {
   keep(client.formerKeys, client.key, MAX_KEYS);
   client.account = undefined;
@@ -185,12 +185,12 @@ export function startOver(world: World, client: ClientState): void {
   client.key = freshKey(world, client);
 }
 
-/** A key nobody has had before. */
+/** A key that has never been used. */
 export function freshKey(world: World, client: ClientState): SimKey {
   return world.crypto.newKey(clientKey(client.index, client.keysMade++));
 }
 
-/** Remembers something seen, at most so many of them, the newest last. */
+/** Moves or appends `entry` to the end of `list`, dropping the oldest beyond `limit`. */
 export function keep<T>(list: T[], entry: T, limit: number): void {
   const at = list.indexOf(entry);
   if (at >= 0) list.splice(at, 1);

@@ -1,6 +1,6 @@
-// Clients that order once and then fetch what is renewed for them (RFC 8739), for some lifetimes, with
-// a signature or without; half of them cancel the order then.
-// Invariant: a client asks for its certificate only while it follows the order.
+// STAR clients (RFC 8739): they order once, then fetch the renewed certificate several times, with
+// or without a signature. Half of them then cancel the order.
+// Invariant: a client fetches its certificate only during the order's flow.
 
 import type { JsonObject } from '../../core/lib/json.ts';
 import { DAY_MS, formatTime } from '../../core/lib/time.ts';
@@ -9,11 +9,11 @@ import { done, failure, go, pathOf, type Scene, type Stages } from './client-flo
 
 const LIFETIME_SECS = 10;
 const LASTS_MS = 12 * 3_600_000;
-/** Half of a lifetime and a bit: each time there is another certificate. */
+/** Just over half a lifetime, so that each fetch finds a new certificate. */
 const PAUSE_US = 6 * SECOND;
 const FETCHES = 4;
 
-/** What can be special about such an order; the last ones cannot be had. */
+/** Unusual auto-renewal terms. All but the first three are invalid. */
 const WISHES: { readonly [wish: string]: (nowMs: number) => JsonObject } = {
   'it begins later': (nowMs) => ({ 'start-date': formatTime(nowMs + 20_000) }),
   'it ends soon': (nowMs) => ({ 'end-date': formatTime(nowMs + 16_000) }),
@@ -30,7 +30,7 @@ const WISHES: { readonly [wish: string]: (nowMs: number) => JsonObject } = {
 };
 export const WISH_NAMES: readonly string[] = Object.keys(WISHES);
 
-/** What the order asks for besides; nothing unless this flow is of that sort. */
+/** The `auto-renewal` member of a new order; empty unless this is a STAR flow. */
 export function renewalWish({ flow, client, world }: Scene): JsonObject {
   if (flow.with['follows'] !== true) return {};
   const nowMs = EPOCH_MS + Math.floor(world.nowUs / MS);
@@ -64,7 +64,7 @@ export const SUBSCRIPTION_STAGES: Stages = {
     take: (_, response) => (response.status === 200 ? go('canceled') : failure(response)),
   },
 
-  /** Nothing more is to be had. */
+  /** After cancellation the certificate must be unavailable. */
   canceled: {
     ask: ({ flow, world }) => {
       return { target: pathOf(world, flow.memory.certificate!), payload: 'look' };

@@ -1,6 +1,6 @@
-// How clients get a request through: a nonce from the pool or a new one, a time limit, another try
-// after a lost answer, a dead node, badNonce or 503; now and then the same bytes twice.
-// Invariant: each call of `ask` ends in exactly one `done`, whatever is lost on the way.
+// The client's HTTP layer: nonce pooling, timeouts, and retries after a lost response, a dead node,
+// badNonce or 503. It occasionally replays a request byte for byte.
+// Invariant: each call of `ask` ends in exactly one `done`, whichever messages are lost.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { WebRequest } from '../../core/contract/input.ts';
@@ -17,17 +17,17 @@ const BALANCE = stream('client.balance');
 const REPLAY = stream('client.replay');
 const REPLAY_LATE = stream('client.replay-late');
 
-/** Tries of one request before a client gives its flow up. */
+/** Retries of one request before a client abandons its flow. */
 const MAX_FAILURES = 12;
-/** badNonce answers in a row before a client gives up; a random load balancer causes many. */
+/** Consecutive badNonce responses before a client gives up; random load balancing causes many. */
 const MAX_BAD_NONCES = 40;
 const FIRST_BACK_OFF_US = 500 * MS;
 const LONGEST_BACK_OFF_US = 10 * SECOND;
 /** A pool holds at most this many nonces. */
 const POOL = 10;
-/** Signed requests that are sent a second time as they are. */
+/** The share of signed requests that are replayed unchanged. */
 const REPLAY_PPM = 10_000;
-/** How much later some of them come, on average. */
+/** The mean delay of a late replay. */
 const LATE_US = 200 * SECOND;
 
 export class Transport {
@@ -42,7 +42,7 @@ export class Transport {
     this.#isHealed = true;
   }
 
-  /** Asks until there is an answer; undefined when the client has lost its patience. */
+  /** Retries until there is a response; `done` gets undefined if the client gives up. */
   ask(
     client: ClientState,
     flow: Flow,
@@ -56,7 +56,7 @@ export class Transport {
       return;
     }
     this.#withNonce(client, flow, done, (nonce) => {
-      // Another flow has found out meanwhile that the account is gone.
+      // Another flow may have found in the meantime that the account is gone.
       const hasAccount = client.account !== undefined || ask.bareKey !== undefined;
       if (!hasAccount) {
         done(undefined);
@@ -71,7 +71,7 @@ export class Transport {
     });
   }
 
-  /** A nonce of the pool, the newest first: it is the likeliest to be good. */
+  /** Uses the newest pooled nonce, which is the likeliest to be valid, or fetches one. */
   #withNonce(
     client: ClientState,
     flow: Flow,
@@ -92,7 +92,7 @@ export class Transport {
     });
   }
 
-  /** One request, one reply: undefined when none came in time. */
+  /** Sends one request; `replied` gets undefined on timeout. */
   #send(client: ClientState, web: WebRequest, replied: (reply: Reply | undefined) => void): void {
     const world = this.#world;
     const timeoutUs = world.options.clientTimeoutMs * MS;
@@ -124,14 +124,14 @@ export class Transport {
   #pool(client: ClientState, reply: Reply): void {
     if (reply.kind !== 'response') return;
     const nonce = headerOf(reply.response, 'Replay-Nonce');
-    // new-nonce is asked for when a nonce is wanted at once, so it never lies in the pool.
+    // A nonce from new-nonce is used at once, so it never enters the pool.
     if (nonce === undefined || reply.response.route === 'new-nonce') return;
     if (!client.habits.poolsNonces) client.nonces.length = 0;
     client.nonces.push(nonce);
     if (client.nonces.length > POOL) client.nonces.shift();
   }
 
-  /** Takes the answer, or tries again where a client would. */
+  /** Accepts the response, or retries where a real client would. */
   #judge(
     client: ClientState,
     flow: Flow,
@@ -180,7 +180,7 @@ export class Transport {
     this.#world.schedule(nowUs + afterUs, again);
   }
 
-  /** A key change whose answer was lost may have happened after all. */
+  /** Tries another key: a key change whose response was lost may have succeeded. */
   #tryOtherKey(client: ClientState, flow: Flow, ask: Ask): boolean {
     const [other, ...rest] = client.otherKeys;
     const isOwn = ask.bareKey === undefined && ask.bend === undefined;
@@ -191,7 +191,7 @@ export class Transport {
     return true;
   }
 
-  /** Somebody between client and server sends the same bytes once more, at once or much later. */
+  /** Simulates a middlebox that resends the same bytes, at once or much later. */
   #replay(client: ClientState, web: WebRequest): void {
     const { draws, nowUs } = this.#world;
     const [entity, index] = [client.index, client.requests];
@@ -206,13 +206,13 @@ export class Transport {
   }
 }
 
-/** How long an answer asks its client to wait. */
+/** The response's Retry-After, or 0. */
 export function retryAfterUs(response: WebResponse | undefined): number {
   const secs = response && headerOf(response, 'Retry-After');
   return secs === undefined ? 0 : Number(secs) * SECOND;
 }
 
-/** The account has another key than the one that signed. */
+/** Whether the request was signed with a key that is not the account's. */
 export function isWrongSignature(response: WebResponse): boolean {
   const { detail } = bodyOf(response);
   return (

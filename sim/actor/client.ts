@@ -1,6 +1,6 @@
-// The ACME clients of a world: takes decisions of the plan, runs flows stage by stage, a few at a
-// time for each client, and lets each client get one more certificate when everything has healed.
-// Invariant: a flow that began ends: done, refused or given up.
+// The actor for ACME clients. It starts the planned flows and runs them stage by stage, a few at a
+// time per client. After faults have stopped, clients each order one last certificate.
+// Invariant: every flow that starts ends as done, refused or lost.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { ClientDecision, Decision } from '../plan/plan.ts';
@@ -16,13 +16,13 @@ import { isWrongSignature, Transport } from './client-transport.ts';
 import { problemOf } from './exchange-facts.ts';
 import { SimulatedInternet } from './internet.ts';
 
-/** Flows a client has under way at once; more wait. */
+/** Concurrent flows per client; further ones are queued. */
 const MAX_RUNNING = 3;
-/** Flows that wait for a client; further ones are not begun. */
+/** Queued flows per client; further ones are dropped. */
 const MAX_WAITING = 50;
-/** Clients that get a last certificate once everything has healed. */
+/** How many clients order a last certificate after faults have stopped. */
 const LAST_ONES = 8;
-/** Flows that change who the client is run alone. */
+/** Flows that change the client's identity run exclusively. */
 const ALONE: ReadonlySet<string> = new Set(['key-change', 'deactivate-account']);
 
 const STAGES: Stages = {
@@ -98,7 +98,7 @@ class Clients implements Actor {
     }
   }
 
-  /** Asks what the stage of a flow asks, or goes on. */
+  /** Sends the request of the flow's current stage, or follows its transition. */
   #enter(client: ClientState, flow: Flow): void {
     const scene = this.#scene(client, flow);
     if (client.account === undefined && flow.stage !== 'account') {
@@ -121,7 +121,7 @@ class Clients implements Actor {
     const { client, flow } = scene;
     if (Object.hasOwn(TRESPASS_STAGES, flow.operation)) return stage.take(scene, response);
     if (problemOf(response) === 'accountDoesNotExist') {
-      // The node does not know the account (any more): a client registers its key again.
+      // The node does not know the account, so the client will register its key again.
       client.account = undefined;
       return { end: 'refused', why: 'the account is not known' };
     }
@@ -141,7 +141,7 @@ class Clients implements Actor {
     }
     flow.stage = next.go;
     const { nowUs } = this.#world;
-    // Also without a pause through the queue: a chain of stages must not grow the stack.
+    // Go through the queue even without a delay, so that a chain of stages cannot grow the stack.
     this.#world.schedule(nowUs + (next.afterUs ?? 0), () => this.#enter(client, flow));
   }
 
@@ -150,7 +150,7 @@ class Clients implements Actor {
     this.#world.note(`${flow.operation} ${flow.number}: ${end}, ${why}`, { client: client.index });
     if (end === 'done') this.#world.mark(`flow: ${flow.operation} was done`);
     else if (flow.mustSucceed) {
-      // What went before may have spoilt it; from the beginning it has to work.
+      // Earlier faults may have spoiled this attempt; a fresh one must succeed.
       flow.memory = {};
       flow.stage = 'account';
       client.waiting.push(flow);

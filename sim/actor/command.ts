@@ -1,11 +1,11 @@
-// One command to a node, and the answer or nothing: whoever asks does not wait for ever.
-// Invariant: `replied` is called once.
+// Sends one command to a node, with a timeout.
+// Invariant: `replied` is called exactly once.
 
 import { MS } from '../lib/clock.ts';
 import type { Reply } from '../world/observation.ts';
 import type { OpenRequest, World } from '../world/world.ts';
 
-/** `replied` gets nothing when no answer came in time. */
+/** `replied` gets undefined on timeout. */
 export function talk(
   world: World,
   say: (replied: (reply: Reply) => void) => OpenRequest,

@@ -1,7 +1,7 @@
-// What a request says and what a response says, read once and kept beside them: clients note it
-// when they sign, and checkers need not take requests apart again.
-// Invariant: a request that no client noted (damaged on its way) is read from its own text and
-// never counts as genuine.
+// Parsed metadata of requests and responses, cached per object. Clients record it when they sign,
+// so that checkers need not parse requests again.
+// Invariant: a request that no client recorded (one corrupted in transit) is parsed from its text
+// and never counts as genuine.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { Identifier } from '../../core/contract/identifier.ts';
@@ -9,7 +9,7 @@ import type { WebRequest } from '../../core/contract/input.ts';
 import { fromBase64Url, fromUtf8 } from '../../core/lib/bytes.ts';
 import { isJsonObject, type JsonObject, parseJson } from '../../core/lib/json.ts';
 
-/** How a client bends a request on purpose, so that it must be refused. */
+/** The ways in which a client deliberately breaks a request, which must then be rejected. */
 export const BENDS = ['url', 'signature', 'nonce', 'used-nonce', 'content-type', 'kid'] as const;
 export type Bend = (typeof BENDS)[number];
 
@@ -22,9 +22,9 @@ export interface RequestFacts {
   readonly nonce: string | undefined;
   /** Id of the account in `kid`. */
   readonly account: string | undefined;
-  /** Thumbprint of the key that signed; undefined when that is not known. */
+  /** Thumbprint of the signing key, if known. */
   readonly thumbprint: string | undefined;
-  /** As certificates and reports of compromised keys name that key. */
+  /** The signing key's SPKI hash, as used by certificates and compromised-key reports. */
   readonly spkiHash?: string;
   readonly inner?: Inner | undefined;
   /** Undefined for POST-as-GET and for requests without a body. */
@@ -32,19 +32,19 @@ export interface RequestFacts {
   readonly bend: Bend | undefined;
 }
 
-/** What is signed inside a payload, for readers that cannot take it apart. */
+/** The signed object nested in a payload, for readers that cannot parse it. */
 export interface Inner {
-  /** Of a CSR, or the new key of an account. */
+  /** The key of a CSR, or the new key of a key change. */
   readonly key?: {
     readonly thumbprint: string;
     readonly spkiHash: string;
     readonly keyType?: string;
   };
-  /** Of a CSR. */
+  /** The names in a CSR. */
   readonly names?: readonly Identifier[];
-  /** Of an external account binding. */
+  /** The EAB key id of an external account binding. */
   readonly kid?: string;
-  /** The binding was made with another secret than the server's. */
+  /** The binding was made with the wrong secret. */
   readonly isForged?: boolean;
 }
 
@@ -53,12 +53,12 @@ const BODIES = new WeakMap<WebResponse, JsonObject>();
 const EMPTY: JsonObject = {};
 const ACCOUNT_PATH = '/acme/account/';
 
-/** A client says what it has just made. */
+/** Records the metadata of a request that a client has just built. */
 export function noteRequest(web: WebRequest, facts: RequestFacts): void {
   NOTED.set(web, facts);
 }
 
-/** What a request says. */
+/** A request's metadata: as recorded, or else parsed from its text. */
 export function factsOf(web: WebRequest): RequestFacts {
   const noted = NOTED.get(web);
   if (noted !== undefined) return noted;
@@ -82,7 +82,7 @@ export function headerOf({ headers }: WebResponse, name: string): string | undef
   return undefined;
 }
 
-/** The problem type without its URN; undefined for an answer that is no problem. */
+/** The problem type without its URN prefix; undefined unless the response is an error. */
 export function problemOf(response: WebResponse): string | undefined {
   if (response.status < 400) return undefined;
   const { type } = bodyOf(response);
@@ -113,7 +113,7 @@ export function routeOf(target: string): Pick<RequestFacts, 'route' | 'ids'> {
   return { route: kind, ids: [] };
 }
 
-/** The id at the end of one of the server's URLs, or behind a segment such as `order`. */
+/** The id in one of the server's URLs: the segment after `order`, `authz` and so on. */
 export function idOf(url: unknown): string {
   if (typeof url !== 'string') return '';
   const segments = url.split(/[/?]/);

@@ -1,8 +1,8 @@
-// The internet as nodes probe it: web servers, DNS and TLS endpoints on which clients publish the
-// answers to their challenges (RFC 8555 §8, RFC 8737). A probe takes time; servers fail, stall, and
-// name servers go on giving the answers they gave before.
-// Invariant: a probe succeeds only if the right answer was published at the moment it got there.
-// Never here: who publishes what (clients), what a result does (core).
+// The internet as validators see it: web servers, DNS and TLS endpoints on which clients publish
+// challenge responses (RFC 8555 §8, RFC 8737). Validations take time, servers fail or stall, and
+// name servers return stale answers.
+// Invariant: a validation succeeds only if the correct response is published when it arrives.
+// Clients decide what to publish, and the core decides what a result means.
 
 import {
   type AttemptedType,
@@ -23,23 +23,23 @@ const HOW = stream('internet.how');
 const PERMIT = stream('internet.permit');
 const STALL = stream('internet.stall');
 
-/** Mean time of a probe. */
+/** The mean duration of a validation attempt. */
 const TRAVEL_US = 40 * MS;
-/** A validator gives up on a server that does not answer. */
+/** The validator's timeout. */
 const PATIENCE_US = 10 * SECOND;
-/** Name servers show a new record after at most this long. */
+/** The longest time that name servers take to serve a new record. */
 export const PROPAGATION_US: number = 2 * SECOND;
 
 interface Published {
-  /** For dns-persist-01 the account URL, which is what its records say. */
+  /** For dns-persist-01 this is the account URL, which is what its records contain. */
   readonly keyAuthorization: string;
-  /** From when on every server shows it. */
+  /** When it becomes visible on all servers. */
   readonly shownUs: number;
-  /** What the record says of its own end, Unix ms. */
+  /** The expiry stated in the record, in Unix ms. */
   readonly untilMs?: number;
 }
 
-/** How a server that fails does so: what the validator reports. */
+/** The errors that the validator can report for a failing server, by challenge type. */
 const FAILURES: { readonly [T in AttemptedType]: readonly [ValidationFailure, string][] } = {
   'http-01': [
     ['connection', 'connection refused'],
@@ -56,19 +56,19 @@ const FAILURES: { readonly [T in AttemptedType]: readonly [ValidationFailure, st
   ],
 };
 
-/** What may come of asking about CAA, or of signing, when not all is well, and after how long. */
+/** The possible faults of a CAA check or of signing, each with its delay. */
 const PERMITS: readonly (readonly [afterUs: number, refusal?: ValidationResult])[] = [
   [TRAVEL_US, { ok: false, problem: 'caa', detail: 'the records allow another CA only' }],
   [PATIENCE_US, { ok: false, problem: 'dns', detail: 'no answer within ten seconds' }],
   [TRAVEL_US, { ok: false, problem: 'serverInternal', detail: 'the key of the CA is away' }],
-  // Longer than anybody waits for his answer.
+  // Succeeds, but later than any request waits.
   [2 * PATIENCE_US],
 ];
 
 export class SimulatedInternet implements Internet {
   readonly #world: World;
   readonly #published = new Map<string, Published[]>();
-  /** Mailboxes, and who reads them. */
+  /** The simulated mail system. */
   readonly post: Post;
   #isHealed = false;
   #underWay = 0;
@@ -78,17 +78,17 @@ export class SimulatedInternet implements Internet {
     this.post = new Post(world);
   }
 
-  /** Probes that have not been answered yet, and answers by mail that no node has taken. */
+  /** Validations in flight, plus email replies that no node has accepted yet. */
   get underWay(): number {
     return this.#underWay + this.post.underWay;
   }
 
-  /** No server fails any more. */
+  /** Stops injecting server failures. */
   heal(): void {
     this.#isHealed = true;
   }
 
-  /** Puts the answer to a challenge where a validator looks for it; it may say when it ends. */
+  /** Publishes a challenge response where validators look for it, optionally with an expiry. */
   publish(
     type: ChallengeType,
     name: string,
@@ -107,7 +107,7 @@ export class SimulatedInternet implements Internet {
     this.#published.set(place, [...others, entry]);
   }
 
-  /** Takes the answer away again. */
+  /** Removes a published challenge response. */
   withdraw(type: ChallengeType, name: string, token: string, keyAuthorization: string): void {
     const place = placeOf(type, name, token);
     const entries = this.#published.get(place)?.filter((entry) => {
@@ -150,7 +150,7 @@ export class SimulatedInternet implements Internet {
     answer: (result: ValidationResult) => void,
   ): void {
     const { draws, options, nowUs } = this.#world;
-    // Keyed by challenge and moment, so that a probe more or less changes nothing for the others.
+    // Keyed by challenge and time, so that adding or removing a validation affects no other.
     const probe = stream(`${request.type}/${request.token}`);
     const fails = !this.#isHealed && draws.chance(options.serverFailPpm, FAIL, probe, nowUs);
     const stalls = fails && draws.below(4, STALL, probe, nowUs) === 0;
@@ -170,7 +170,7 @@ export class SimulatedInternet implements Internet {
     return { ok: false, problem, detail, mayPass: true };
   }
 
-  /** What is there at this moment. */
+  /** Validates against what is published right now. */
   #look(request: ValidationRequest): ValidationResult {
     const { type, identifier, token, accountUrl } = request;
     if (type === 'email-reply-00') {
@@ -178,7 +178,7 @@ export class SimulatedInternet implements Internet {
       return { ok: true };
     }
     const keyAuthorization = type === 'dns-persist-01' ? accountUrl : request.keyAuthorization;
-    // A record can be at a domain above the name.
+    // The record can be at an ancestor domain of the name.
     const name = request.record?.domain ?? identifier.value;
     const entries = this.#published.get(placeOf(type, name, token)) ?? [];
     const shown = entries.filter(({ shownUs }) => shownUs <= this.#world.nowUs);

@@ -1,7 +1,7 @@
-// Mail (RFC 8823): a node asks somebody by mail, who answers once he has what his client got; and the
-// mail server hands the answer to one node after another, until one has taken it.
-// Invariant: whoever answers has both parts of the token; mails may come twice, and are answered twice.
-// Never here: how a mail gets lost (internet.ts).
+// Simulated email (RFC 8823). A node sends a challenge email, and the user replies once the client
+// has supplied the other part of the token. The mail server tries node after node with the reply.
+// Invariant: a reply needs both token parts. An email may arrive twice and then gets two replies.
+// Delivery failures are simulated in internet.ts.
 
 import type { MailReplyCommand } from '../../core/contract/input.ts';
 import type { ValidationRequest } from '../../core/contract/validation.ts';
@@ -13,12 +13,12 @@ import { talk } from './command.ts';
 
 const READING = stream('post.reading');
 const WHERE = stream('post.where');
-/** Until somebody looks into his mailbox. */
+/** The mean time until a user reads an email. */
 const READING_US = 3 * SECOND;
-/** Before a mail server tries again. */
+/** The mail server's retry delay. */
 const AGAIN_US = 5 * SECOND;
 
-/** What a client knows of its challenge: the other part of the token, and its own key. */
+/** The client's share of a challenge: the other token part and its key thumbprint. */
 export interface Half {
   readonly token: string;
   readonly thumbprint: string;
@@ -35,12 +35,12 @@ export class Post {
     this.#world = world;
   }
 
-  /** Answers that no node has taken yet. */
+  /** Replies that no node has accepted yet. */
   get underWay(): number {
     return this.#underWay;
   }
 
-  /** A mail of a node has come. */
+  /** Delivers a node's challenge email. */
   deliver(mail: ValidationRequest): void {
     const authorization = authorizationIn(mail.mailToken!);
     if (this.#mails.has(authorization)) this.#world.mark('a mail came twice');
@@ -48,7 +48,7 @@ export class Post {
     this.#answer(authorization);
   }
 
-  /** A client tells its owner what it takes to answer. */
+  /** A client gives its user the data needed to reply. */
   tell(authorization: string, half: Half): void {
     if (this.#halves.has(authorization)) return;
     this.#halves.set(authorization, half);
@@ -95,7 +95,7 @@ export class Post {
   }
 }
 
-/** The subject of a mail begins with the id of the authorization; the last 22 characters are secret. */
+/** A mail token is the authorization id followed by 22 secret characters. */
 export function authorizationIn(mailToken: string): string {
   return mailToken.slice(0, -22);
 }

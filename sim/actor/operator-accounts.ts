@@ -1,6 +1,6 @@
-// Operators that are made, changed, disabled and deleted: of all records only theirs can be deleted,
-// and two sides of a partition may do so to one at once.
-// Invariant: draws are of this file alone, so that no other decision of a seed depends on them.
+// Creates, changes, disables, deletes and logs in operators. Operator records can be deleted,
+// unlike ACME records, and both sides of a partition may act on the same one at once.
+// Invariant: this file has its own random streams, so it affects no other decision of a seed.
 
 import type { OperatorCommand, OperatorProof } from '../../core/contract/operator-command.ts';
 import { ROLES, type Role } from '../../core/contract/role.ts';
@@ -15,14 +15,14 @@ const STAFF = stream('operator.staff');
 const FLOW = stream('operator.staff.flow');
 const LOGIN = stream('operator.staff.login');
 const LOGINS = 4;
-/** The hash of everybody's token, until some get another. */
+/** The hash of every operator's initial token. */
 const CREDENTIAL = 'A'.repeat(43);
 const LATER_CREDENTIAL = 'B'.repeat(43);
-/** How long ago the oldest sessions began. */
+/** The maximum age of a session at login. */
 const SESSION_MS = 100_000;
 const MAX_FOUND = 100;
 const MAX_NAMES = 20;
-/** Of a certificate that another CA has issued: longer than ours, and than it may be. */
+/** The serial of a certificate from another CA: longer than ours, and over the 20-byte limit. */
 const FOREIGN_SERIAL = 'ab'.repeat(21);
 const KINDS = [
   'create-operator',
@@ -39,7 +39,7 @@ export function isStaffMatter(operation: string): operation is StaffCommand['kin
   return KINDS.includes(operation as StaffCommand['kind']);
 }
 
-/** Three times as often as operators act otherwise: few of them can be deleted yet. */
+/** Runs at three times the usual operator rate, to produce enough records to delete. */
 export const planStaff: Planner = planActs(
   ({ operatorsPerHour }) => 3 * operatorsPerHour,
   STAFF,
@@ -47,14 +47,14 @@ export const planStaff: Planner = planActs(
     const sequence = draws.sequence(FLOW, count);
     const node = sequence.below(nodes);
     const operation = sequence.pick(KINDS);
-    // An id is never used again.
+    // Ids are never reused.
     const pick = operation === 'create-operator' ? count : sequence.below(1000);
     const of = sequence.below(nodes);
     return { node, operation, with: operation === 'create-operator' ? { pick } : { of, pick } };
   },
 );
 
-/** Operators who show their tokens: for each of their matters a few times. */
+/** Plans operator logins, at a multiple of the usual operator rate. */
 export const planLogins: Planner = planActs(
   ({ operatorsPerHour }) => LOGINS * operatorsPerHour,
   LOGIN,
@@ -65,7 +65,7 @@ export const planLogins: Planner = planActs(
   },
 );
 
-/** The login of an operator whom one disk knows, maybe as a disabled one. */
+/** A login for an operator found on one node's disk, who may be disabled. */
 export function loginOf(
   { nodes }: WorldView,
   what: OperatorDecision['with'],
@@ -77,7 +77,7 @@ export function loginOf(
   return { kind: 'identify', proof: proofOf(nodes[Number(of)]!, operator, Number(pick)) };
 }
 
-/** A token, the cookie of a session, or a certificate of the CA, which may be revoked by now. */
+/** A token, a session cookie, or a certificate, which may be revoked or foreign. */
 function proofOf(node: NodeView, operator: string, pick: number): OperatorProof {
   if (pick % 4 === 0) {
     const sinceMs = node.now().wallMs - ((pick * 997) % SESSION_MS);
@@ -98,7 +98,7 @@ function certificateOf(operator: string): string {
   return operator.padEnd(43, 'C');
 }
 
-/** What is wanted; undefined when there is nobody to do it to. `pick` also says who is new. */
+/** Builds the command; undefined if there is no operator to act on. `pick` also sets a new id. */
 export function staffCommandOf(
   { nodes }: WorldView,
   kind: StaffCommand['kind'],
@@ -106,10 +106,10 @@ export function staffCommandOf(
 ): StaffCommand | undefined {
   const { of = 0, pick = 0 } = what as { readonly [name: string]: Json };
   const role: Role = ROLES[Number(pick) % ROLES.length]!;
-  // Some get a limit, which some roles cannot have.
+  // Some operators are restricted to one CA, which not every role allows.
   const cas = Number(pick) % 3 === 0 ? ['lab'] : [];
   if (kind === 'create-operator') {
-    // Two sides of a partition may give a name twice.
+    // Names repeat, so both sides of a partition may assign the same one.
     const name = `person ${Number(pick) % MAX_NAMES}`;
     return { kind, operator: `staff-${pick}`, name, role, cas, credential: CREDENTIAL };
   }

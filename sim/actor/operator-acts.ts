@@ -1,7 +1,7 @@
-// What operators want of the CA in a world: which certificate, account or external account key an
-// act is about, and whether it makes sense to say it again.
-// Invariant: an operator knows what some node has on its disk, and may ask any other node for it.
-// Never here: asking, waiting, judging answers (sim/check/model-command.ts).
+// Operator commands for the CA: chooses the certificate, account or EAB key to act on, and decides
+// whether a retry can still succeed.
+// Invariant: an operator picks the target from one node's disk and may send the command to any
+// node. Sending is in operator.ts; responses are checked in sim/check/model-command.ts.
 
 import type { CaCommand } from '../../core/contract/input.ts';
 import type { Record } from '../../core/crdt/record.ts';
@@ -17,14 +17,14 @@ const OF = stream('operator.of');
 const PICK = stream('operator.pick');
 const REASON = stream('operator.reason');
 const MAX_PICKS = 1000;
-/** What an operator looks through. */
+/** The most records that an operator chooses from. */
 const MAX_FOUND = 500;
 const REASONS = [0, 1, 4, 5, 9] as const;
 
-/** External account keys in the configuration of every node, and those that operators may have made. */
+/** The EAB keys in every node's configuration, and those that operators may have created. */
 const KIDS = [...POLICY.eabKeys.keys(), ...MADE_KIDS];
 
-/** The kinds of acts, with the kind of record and the status on which they make sense. */
+/** For each command, the kind and status of the records that it applies to. */
 const ACTS = {
   revoke: { record: 'certificate', state: 'valid' },
   deactivate: { record: 'account', state: 'valid' },
@@ -35,7 +35,7 @@ export function isAct(operation: string): operation is CaCommand['kind'] {
   return Object.hasOwn(ACTS, operation);
 }
 
-/** `of`: whose disk the operator knows; `pick`: the how-manieth thing on it. */
+/** `of`: the node whose disk the target comes from; `pick`: the target's index there. */
 export function drawAct(
   draws: Draws,
   { nodes }: Options,
@@ -49,7 +49,7 @@ export function drawAct(
   return { of, pick, reason: REASONS[draws.below(REASONS.length, REASON, 0, count)]! };
 }
 
-/** The command of an act; undefined when there is nothing to do it to. */
+/** Builds the command; undefined if there is no target. */
 export function commandOf(
   { nodes, options }: WorldView,
   kind: CaCommand['kind'],
@@ -58,7 +58,7 @@ export function commandOf(
   const { of = 0, pick = 0, reason = 0 } = what as { readonly [name: string]: Json };
   if (kind === 'revoke-eab') {
     const kid = KIDS[Number(pick) % KIDS.length]!;
-    // Nobody could get an account any more.
+    // Revoking the shared key would leave clients no way to register.
     return options.bindings === 1 && kid === SHARED_KID ? undefined : { kind, kid };
   }
   const { record, state } = ACTS[kind];
@@ -70,12 +70,12 @@ export function commandOf(
   return { kind, serial: one.id, reason: Number(reason) };
 }
 
-/** True while a node of the cluster could still carry it out. */
+/** Whether some node in the cluster could still carry out the command. */
 export function isPossible({ cluster }: WorldView, command: CaCommand): boolean {
   return cluster.some(({ disk }) => aboutOf(disk, command) !== undefined);
 }
 
-/** What a command is about, as the id of a record. */
+/** The id of the command's target record. */
 export function idOf(command: CaCommand): string {
   switch (command.kind) {
     case 'revoke':
@@ -87,7 +87,7 @@ export function idOf(command: CaCommand): string {
   }
 }
 
-/** The record a command is about. */
+/** The command's target record. */
 export function aboutOf(
   shelf: { get(kind: string, id: string): Record | undefined },
   command: CaCommand,

@@ -1,19 +1,19 @@
-// What operators do at random moments: one plan for each of their subjects, all made here.
-// Invariant: the moments of a plan are draws of its own stream, so that no other plan moves them.
+// The shared builder for plans of operator actions at random times.
+// Invariant: each plan draws its times from its own stream, so no other plan shifts them.
 
 import { HOUR, SECOND } from '../lib/clock.ts';
 import type { Draws, Stream } from '../lib/prng.ts';
 import type { Options } from '../plan/options.ts';
 import type { OperatorDecision, Planner } from '../plan/plan.ts';
 
-/** What is drawn for a moment; `count` numbers the moments of a plan. */
+/** Draws one action; `count` is its index in the plan. */
 type Draw = (
   draws: Draws,
   options: Options,
   count: number,
 ) => Pick<OperatorDecision, 'node' | 'operation' | 'with'>;
 
-/** Decisions with exponential gaps, so many an hour, while the safety phase lasts. */
+/** Plans actions for the safety phase at the given hourly rate, with exponential gaps. */
 export function planActs(perHour: (options: Options) => number, gap: Stream, draw: Draw): Planner {
   return (draws, options) => {
     const rate = perHour(options);

@@ -1,10 +1,10 @@
-// The operators of a world: they look at what a node publishes (its list, its chain, its root, its
-// directory) and how the cluster stands, as monitoring does, revoke certificates, deactivate accounts,
-// withdraw external account keys, replace the keys of nodes, and remove nodes for good. Reloading a
-// configuration is a fault of the plan (sim/faults.ts), for it happens to a node whether it runs or
-// not. Invariant: looking changes no record; what operators want they say again, to one node after
-// another, until one has confirmed it or no node has the thing any more.
-// Never here: what an act is about (operator-acts.ts).
+// The actor for operators. They fetch a node's CRL, chain, root, directory and cluster status, as
+// monitoring does. They also revoke certificates and EAB keys, deactivate accounts, rotate node
+// keys and remove nodes. A configuration reload is a planned fault instead (sim/faults.ts), because
+// it applies whether or not the node is running.
+// Invariant: monitoring changes no record. A command is retried on one node after another until one
+// confirms it or no node has its target any more.
+// Targets are chosen in operator-acts.ts.
 
 import type { CaCommand, Command, RecallCommand } from '../../core/contract/input.ts';
 import { valueOf } from '../../core/crdt/lattice.ts';
@@ -24,7 +24,7 @@ import { isRecallMatter, recallCommandOf } from './recalls.ts';
 import { isTask, taskCommandOf } from './server-tasks.ts';
 
 const GAP = stream('operator.gap');
-/** Before an act is tried again. */
+/** The delay before a command is retried. */
 const AGAIN_US: number = 2 * SECOND;
 const WHERE = stream('operator.where');
 const ROTATION = stream('operator.rotation');
@@ -43,7 +43,7 @@ const OPERATIONS: readonly string[] = [
 
 export const operators: ActorFactory = (world) => new Operators(world);
 
-/** Acts during the safety phase. */
+/** Plans operator actions for the safety phase. */
 export const planOperators: Planner = planActs(
   ({ operatorsPerHour }) => operatorsPerHour,
   GAP,
@@ -55,7 +55,7 @@ export const planOperators: Planner = planActs(
   },
 );
 
-/** Replaced keys during the safety phase. */
+/** Plans key rotations for the safety phase. */
 export const planRotations: Planner = planActs(
   ({ rotationsPerHour, nodes }) => (nodes < 2 ? 0 : rotationsPerHour),
   ROTATION,
@@ -113,7 +113,7 @@ class Operators implements Actor {
       this.#open--;
       timer.cancel();
     });
-    // Monitoring does not try again; it looks at the next turn.
+    // Monitoring does not retry; it waits for its next poll.
     const timer = world.schedule(world.nowUs + world.options.clientTimeoutMs * MS, () => {
       this.#open--;
       call.abandon();
@@ -132,18 +132,18 @@ class Operators implements Actor {
     });
   }
 
-  /** Removes a node, by asking any other one until it has been done. */
+  /** Removes a node, trying the other nodes in turn until one succeeds. */
   #remove(at: number, removed: number): void {
     const world = this.#world;
     const others = world.cluster.filter(({ index }) => index !== removed);
     const by = others[at % others.length];
-    // A node that is alone cannot be removed: nobody else is there to say so.
+    // The last node cannot be removed: no other node could run the command.
     if (by === undefined) return;
     const { id } = world.nodes[removed]!;
-    // It is gone, and all who ever knew it have lost their disks.
+    // The node is gone, and every disk that recorded it has been lost.
     if (this.#isOut(removed) && others.every(({ disk }) => !disk.get('node', id))) return;
     if (id !== world.nodeName(removed)) {
-      // It runs with a copy of another one's disk, which would be removed in its place.
+      // It runs on a clone of another node's disk, so that node would be removed instead.
       this.#later(() => this.#remove(at, removed));
       return;
     }
@@ -155,12 +155,12 @@ class Operators implements Actor {
     });
   }
 
-  /** Nobody talks to it when the world has healed. */
+  /** Whether the node is cut off for the liveness phase: retired or Byzantine. */
   #isOut(node: number): boolean {
     return this.#world.isRetired(node) || isLiar(node, this.#world.options);
   }
 
-  /** Writes down for the cluster that a node has other keys than it has. */
+  /** Registers a wrong key for a node. */
   #misregister(at: number, of: number): void {
     const { nodes } = this.#world;
     const known = nodes[at]!.disk.get('node', nodes[of]!.id);
@@ -173,7 +173,7 @@ class Operators implements Actor {
     });
   }
 
-  /** Once: whoever wants a new key every now and then can wait for the next time. */
+  /** Tries only once: a periodic rotation can wait for its next turn. */
   #rotate(node: number): void {
     const world = this.#world;
     this.#talk(
@@ -186,7 +186,7 @@ class Operators implements Actor {
     );
   }
 
-  /** Has a node do it, and others after it, until one has done it. */
+  /** Sends the command to one node after another, until it succeeds or its target is gone. */
   #act(at: number, command: CaCommand): void {
     const world = this.#world;
     const { index } = world.cluster[at % world.cluster.length]!;
@@ -201,7 +201,7 @@ class Operators implements Actor {
     });
   }
 
-  /** Has nodes do something, until one says that it is done, or cannot be. */
+  /** Sends the command to one node after another, until one accepts or rejects it. */
   #manage(at: number, command: StaffCommand | RecallCommand): void {
     const world = this.#world;
     const { index } = world.cluster[at % world.cluster.length]!;
@@ -220,7 +220,7 @@ class Operators implements Actor {
     });
   }
 
-  /** `replied` gets nothing when no answer came in time. */
+  /** `replied` gets undefined on timeout. */
   #command(node: number, command: Command, replied: (reply: Reply | undefined) => void): void {
     const world = this.#world;
     this.#talk((end) => world.command(world.options.clients, node, command, end), replied);
@@ -238,8 +238,8 @@ class Operators implements Actor {
   }
 
   /**
-   * Liars are removed: while one is a member, what only it may know is never refused for good. And the
-   * only node that knew of a removal may have got an old disk back: then it is removed again.
+   * Removes Byzantine nodes: while one is a member, a request for a record that only it may hold
+   * never gets a final error. Also repeats removals that were lost to a restored disk.
    */
   heal(): void {
     const { nodes, cluster } = this.#world;

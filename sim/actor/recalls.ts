@@ -1,7 +1,7 @@
-// Operators who recall certificates (RFC 9773 §4.2): they want them renewed now, think better of it, note
-// what was replaced, and revoke what is due, as the servers of a cluster do between them.
-// Invariant: draws are of this file alone, so that no other decision of a seed depends on them.
-// Never here: asking nodes (operator.ts), what a right answer is (sim/check/model-recall.ts).
+// Certificate recalls (RFC 9773 §4.2): operators start and cancel them, and the cluster's servers
+// note which certificates were replaced and revoke those that are due.
+// Invariant: this file has its own random streams, so it affects no other decision of a seed.
+// Sending is in operator.ts; responses are checked in sim/check/model-recall.ts.
 
 import type { CaCommand, RecallCommand } from '../../core/contract/input.ts';
 import { valueOf } from '../../core/crdt/lattice.ts';
@@ -24,7 +24,7 @@ export function isRecallMatter(operation: string): operation is Kind {
   return KINDS.includes(operation as Kind);
 }
 
-/** As often as operators act otherwise. */
+/** Plans recall actions, at the usual operator rate. */
 export const planRecalls: Planner = planActs(
   ({ operatorsPerHour }) => operatorsPerHour,
   GAP,
@@ -36,7 +36,7 @@ export const planRecalls: Planner = planActs(
   },
 );
 
-/** What is wanted, by what the disk of one node says; undefined when there is nothing to do. */
+/** Builds the command from one node's disk; undefined if there is nothing to do. */
 export function recallCommandOf(
   { nodes }: WorldView,
   kind: Kind,
@@ -65,12 +65,12 @@ export function recallCommandOf(
   const { id: recall, reason } = recallOf(one)!;
   const together = recalled.filter((record) => recallOf(record)!.id === recall);
   if (kind === 'end-recall' && number % 2 === 1) {
-    // Of very many certificates the first few are written at once, and the rest by and by.
+    // As for a large recall: the first certificates are updated at once, and the rest later.
     return { kind, recall, serials: serialsOf(together.slice(0, 1)), isWhole: true };
   }
   if (kind === 'end-recall') return { kind, recall, serials: serialsOf(together) };
   if (kind === 'note-replaced') return { kind, serials: serialsOf(together) };
-  // An operator may have thought better of it since the record was read.
+  // The recall may have been canceled by the time this command arrives.
   return { kind: 'revoke', serial: one.id, reason, recall: valueOf(one.fields['recall'])! };
 }
 

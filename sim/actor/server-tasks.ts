@@ -1,8 +1,8 @@
-// What servers ask of their own cores besides serving: who is on duty for all, what operators were told,
-// lines for the audit log, certificates of their own, what was signed for a CA; and external account keys
-// that operators make while the CA runs.
-// Invariant: draws are of this file alone, so that no other decision of a seed depends on them.
-// Never here: asking nodes (operator.ts), what a right answer is (sim/check/model-task.ts).
+// The internal commands that a server sends to its own core: the singleton job lease, sent
+// notifications, audit lines, its own certificates and signed CA files. Also the EAB keys that
+// operators create at runtime.
+// Invariant: this file has its own random streams, so it affects no other decision of a seed.
+// Sending is in operator.ts; responses are checked in sim/check/model-task.ts.
 
 import type { Command } from '../../core/contract/input.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
@@ -15,7 +15,7 @@ import { planActs } from './operator-plan.ts';
 
 const GAP = stream('task.gap');
 const FLOW = stream('task.flow');
-/** Servers ask more often than people. */
+/** Servers send commands this many times as often as operators. */
 const MORE = 4;
 
 const KINDS = [
@@ -98,7 +98,7 @@ export function taskCommandOf(
   }
 }
 
-/** As a server issues one to itself. */
+/** Issues a certificate as a server does for itself. */
 function ownCertificate({ crypto, nodes }: World, node: number, pick: number): TaskCommand {
   const names = [{ type: 'dns', value: `n${node}.example` }] as const;
   const { wallMs } = nodes[node]!.now();

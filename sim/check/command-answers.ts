@@ -32,9 +32,7 @@ export class CommandAnswers {
     }
   }
 
-  /**
-   * Pairs an effect with its command, only once: either when emitted or when it becomes visible.
-   */
+  /** Pairs an effect with its command, only once: when emitted, or when it becomes visible. */
   told(node: number, effect: Effect): Told | undefined {
     const open = this.#open[node];
     if (effect.kind !== 'respond' || open === undefined || open.size === 0) return undefined;
