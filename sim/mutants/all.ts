@@ -1,4 +1,4 @@
-// Every seeded defect, and the small rough world they are all shown in.
+// All mutants (seeded defects), and the small base configuration in which they run.
 // Invariant: names are unique sentences.
 
 import type { Options } from '../plan/options.ts';
@@ -28,7 +28,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...RULES,
 ];
 
-/** Forty seconds of two busy nodes: what a defect does not need is left out of its world. */
+/** Forty seconds of two busy nodes. Each mutant adds only the faults that it needs. */
 export const WORLD: Options = quiet({
   nodes: 2,
   clients: 5,

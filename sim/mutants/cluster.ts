@@ -1,6 +1,6 @@
-// Defects of what nodes do for each other beyond exchanges: nonces of other nodes, work taken over,
-// asking before a refusal, and letting go of what is old.
-// Invariant and never here: see mutant.ts.
+// Mutants of cluster cooperation beyond anti-entropy: other nodes' nonces, lease takeovers, sync
+// barriers before an error, and the expiry of old records.
+// The rules in mutant.ts apply.
 
 import type { EffectOf, Relayed } from '../../core/contract/effect.ts';
 import type { Loaded } from '../../core/contract/input.ts';
@@ -25,11 +25,11 @@ import {
   type Step,
 } from './mutant.ts';
 
-/** Clients go to any node, so their nonces are those of others. */
+/** Clients use any node, so they often bring another node's nonce. */
 const ANYWHERE = { sticky: 0, flowsPerHour: 2400 } as const;
-/** All nodes ask each other about nonces, as older versions do. */
+/** All nodes are legacy peers, which redeem nonces with their issuer instead of forwarding. */
 const OLDER = { ...ANYWHERE, older: 32 } as const;
-/** Nodes are cut off for a while, with what they have just told clients. */
+/** Nodes are partitioned for a while, with writes that they have just acknowledged. */
 const PARTING = {
   ...ANYWHERE,
   clients: 16,
@@ -37,7 +37,7 @@ const PARTING = {
   faultSecs: 20,
   livenessSecs: 900,
 } as const;
-/** Clients are quicker than gossip. */
+/** Clients are faster than gossip. */
 const HASTY = {
   sticky: 0,
   nodes: 4,
@@ -251,7 +251,7 @@ function wavesOfNobody(): readonly Patch[] {
   ];
 }
 
-/** Only for requests whose signature has held: the account is known, the object is not. */
+/** Affects only requests whose signature was verified: the account is known, the object is not. */
 function speaksForTheMaker(): () => void {
   return patch(Transaction, 'syncBarrier', (real) => {
     return function (this: Transaction, before, circle) {
@@ -262,7 +262,7 @@ function speaksForTheMaker(): () => void {
   })();
 }
 
-/** A request whose signature is checked by another node leaves its nonce as it was. */
+/** A nonce is not marked spent when its request is forwarded to the creator. */
 function spendingOnlyHere(): readonly Patch[] {
   let isForMaker = false;
   return [
@@ -286,7 +286,7 @@ function spendingOnlyHere(): readonly Patch[] {
   ];
 }
 
-/** Answers itself in the place of the issuer. */
+/** Fakes the issuer's response to each nonce redemption. */
 function redeemsAlone(step: Step): Step {
   const alone: Step = (now, input) => {
     return step(now, input).flatMap((effect) => {
@@ -299,7 +299,7 @@ function redeemsAlone(step: Step): Step {
   return alone;
 }
 
-/** Takes every maker for one that does not know what a request is. */
+/** Treats every creator as unreachable, so that requests are served locally. */
 function servesItself(step: Step): Step {
   const alone: Step = (now, input) => {
     return step(now, input).flatMap((effect) => {
@@ -311,7 +311,7 @@ function servesItself(step: Step): Step {
   return alone;
 }
 
-/** What a count reads of the first origin goes missing. */
+/** Drops the first origin's rows from each load of a scrub. */
 function countsShort(step: Step): Step {
   const counts = new Set<number>();
   return (now, input) => {

@@ -1,6 +1,6 @@
-// Defects of the exchange between nodes: pages that claim too much or hold too little, vectors that
-// move too far, answers that never come, stamps that differ by receiver.
-// Invariant and never here: see mutant.ts.
+// Mutants of anti-entropy: deltas that claim too much or hold too little, vectors that advance too
+// far, responses that never come, and timestamps that differ by receiver.
+// The rules in mutant.ts apply.
 
 import type { Effect } from '../../core/contract/effect.ts';
 import { HLC_ZERO, nextTimestamp, timestampMs, timestampNode } from '../../core/crdt/hlc.ts';
@@ -54,7 +54,7 @@ export const EXCHANGE: readonly Mutant[] = [
     catchers: ['vector', 'durable-before-visible'],
     seeds: 10,
     failure: 7,
-    // A process that has just started has no recent records: it reads, and writes meanwhile.
+    // A fresh process has no cached recent records, so it reads from disk while writes continue.
     options: { readUs: 200_000, flowsPerHour: 2400, crashesPerHour: 120, partitionsPerHour: 30 },
     build: onTell(claimsTheLatest),
   },
@@ -111,7 +111,7 @@ export const EXCHANGE: readonly Mutant[] = [
     what: 'every ask is answered as if its sender had seen all that the answering node has',
     catchers: ['liveness: convergence', 'liveness: nodes', 'liveness: clients', 'vector'],
     seeds: 4,
-    // What is handed over arrives all the same, as far as it fits a page.
+    // Pushed records still arrive, as long as they fit in one delta.
     options: { pageRecords: 2 },
     build: onInput((input, { machine }) => {
       if (input.kind !== 'sync-request') return input;
@@ -175,7 +175,7 @@ function claimsTheLatest(page: Members, { machine }: Place): Members {
   return { ...page, complete: { ...complete, vector } };
 }
 
-/** One more event of each origin. */
+/** Advances each origin by one event. */
 function inflated(vector: Json): Json {
   return vectorToJson(new Map([...meant(vector)].map(([origin, seq]) => [origin, seq + 1])));
 }
@@ -185,7 +185,7 @@ function joined(vector: Json, disk: DiskView): Json {
   return vectorToJson(joinVectors(meantBy(vector) ?? new Map(), vectorOfDisk(disk)));
 }
 
-/** A vector, also where it is said as the differences from another one. */
+/** A vector with its delta encoding resolved. */
 function meant(vector: Json): VersionVector {
   const found = meantBy(vector);
   assert(found !== undefined, 'an honest node has said it');

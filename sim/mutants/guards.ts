@@ -1,5 +1,5 @@
-// Defects of guards: nobody notices them but who tries what he must not.
-// Invariant and never here: see mutant.ts.
+// Mutants of guards, most of which only show when a caller tries something forbidden.
+// The rules in mutant.ts apply.
 
 import { DeltaMerge } from '../../core/crdt/delta-merge.ts';
 import { isTombstone } from '../../core/crdt/schema.ts';
@@ -19,7 +19,7 @@ import {
   patch,
 } from './mutant.ts';
 
-/** One node works alone, and is asked a lot. */
+/** A single node under heavy load. */
 const ALONE = { nodes: 1, flowsPerHour: 2400, livenessSecs: 600 } as const;
 
 export const GUARDS: readonly Mutant[] = [
@@ -163,7 +163,7 @@ export const GUARDS: readonly Mutant[] = [
   },
 ];
 
-/** Handlers read records of a kind with other fields. */
+/** Edits the fields of one record kind as handlers read them. */
 function reading(kind: string, edit: (fields: Draft['fields']) => Draft['fields']): Patch {
   return patch(Transaction, 'get', (real) => {
     return function get(this: Transaction, of, id) {
@@ -173,7 +173,7 @@ function reading(kind: string, edit: (fields: Draft['fields']) => Draft['fields'
   });
 }
 
-/** The register with nothing to be read in it. */
+/** The register with an empty value. */
 function blank(register: Json): Json {
   return { ...membersOf(register), value: {} };
 }

@@ -1,5 +1,5 @@
-// Defects that take history back: what was revoked, deactivated, decided or finished returns to an
-// earlier state, or vanishes. Invariant and never here: see mutant.ts.
+// Mutants that break monotonicity: a revoked, deactivated, decided or finished record returns to an
+// earlier state, or vanishes. The rules in mutant.ts apply.
 
 import type { Effect } from '../../core/contract/effect.ts';
 import { keyText, type Record } from '../../core/crdt/record.ts';
@@ -99,7 +99,7 @@ export const HISTORY: readonly Mutant[] = [
   },
 ];
 
-/** Once a record of a kind has reached a status, its version before that is written again. */
+/** Once a record of this kind reaches `status`, its previous version is written again. */
 function writesBack(kind: string, status: string): Damage {
   return onStep((step) => {
     const before = new Map<string, Record>();

@@ -1,5 +1,5 @@
-// Defects of the authority: probes, certificates, revocations and revocation lists.
-// Invariant and never here: see mutant.ts.
+// Mutants of the CA: validation, certificates, revocations and CRLs.
+// The rules in mutant.ts apply.
 
 import type { IssuedCertificate } from '../../core/contract/issuance.ts';
 import type { Record } from '../../core/crdt/record.ts';
@@ -171,7 +171,7 @@ export const ISSUING: readonly Mutant[] = [
   },
 ];
 
-/** The same certificate, valid at other times, as it itself says too. */
+/** The same certificate with another validity period, in both its metadata and its encoding. */
 function withPeriod(
   certificate: IssuedCertificate,
   period: Partial<Pick<IssuedCertificate, 'notBeforeMs' | 'notAfterMs'>>,
@@ -197,7 +197,7 @@ function issuesOtherwise(
   }));
 }
 
-/** For damage that depends on the machine that issues. */
+/** For defects that depend on the issuing machine. */
 function ownMachines(
   damage: (sound: Build, machines: ReadonlyMap<number, Machine>) => Build,
 ): Damage {
@@ -255,7 +255,7 @@ function listsShort(sound: Parameters<Damage>[0]): ReturnType<Damage> {
   };
 }
 
-/** The list without the certificate that was revoked last. */
+/** The CRL without the most recently revoked certificate. */
 function shortened(der: Uint8Array, { disk }: Machine): Uint8Array {
   const list = JSON.parse(fromUtf8(der)!) as { readonly revoked: readonly string[] };
   const momentOf = (serial: string): string => {

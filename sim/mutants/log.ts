@@ -1,6 +1,6 @@
-// Defects of the issuance log: who counts as having voted, what of it is remembered, what gets in and
-// what is signed.
-// Invariant and never here: see mutant.ts.
+// Mutants of the issuance log: which votes count, which are persisted, what is appended and what is
+// signed.
+// The rules in mutant.ts apply.
 
 import { IssuanceLog } from '../../core/issuance-log/issuance-log.ts';
 import type { Json } from '../../core/lib/json.ts';

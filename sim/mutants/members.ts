@@ -1,6 +1,6 @@
-// Defects of membership: who is listened to, who is taken back, when a new node serves, and under
-// which names events are numbered.
-// Invariant and never here: see mutant.ts.
+// Mutants of membership: which peers are accepted or readmitted, when a new node starts serving,
+// and which origin numbers its events.
+// The rules in mutant.ts apply.
 
 import { Bootstrap } from '../../core/gossip/bootstrap.ts';
 import { Membership } from '../../core/gossip/membership.ts';
@@ -120,7 +120,7 @@ function servesEarly(): readonly Patch[] {
   ];
 }
 
-/** Everything that a process draws at its start is drawn as by the first process of its id. */
+/** A clone starts with the same origin and random draws as the first process of its source. */
 function sharesNames(sound: Parameters<Damage>[0]): ReturnType<Damage> {
   return {
     ...sound,

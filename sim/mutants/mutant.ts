@@ -1,8 +1,8 @@
-// A seeded defect: a small, named exchange of one part of a node's build, to prove that the
-// simulator finds it. Wrappers sit around the node's door, its disk, its primitives and its CA; the
-// core itself has no branch for any of them.
-// Invariant: a defect keeps its state in one run; two runs of one seed are the same.
-// Never here: any particular defect.
+// A mutant is a seeded defect: a small, named change to one part of a node's build, which proves
+// that the simulator finds it. The helpers here wrap the node's `step`, disk, primitives and CA;
+// the core has no branch for any mutant.
+// Invariant: a mutant's state lasts for one run, so two runs of one seed are identical. The mutants
+// themselves are in the other files of this folder.
 
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { Input } from '../../core/contract/input.ts';
@@ -21,24 +21,24 @@ import type { Changes } from '../world/observation.ts';
 export interface Mutant {
   /** The defect as a sentence. */
   readonly name: string;
-  /** What the exchanged part does. */
+  /** What the mutated part does. */
   readonly what: string;
   /** Checkers that should catch it, likeliest first; one is enough. */
   readonly catchers: readonly string[];
-  /** Seeds within which it must be caught, wherever one begins. */
+  /** It must be caught within this many consecutive seeds, from any starting seed. */
   readonly seeds: number;
-  /** Settings beside those of `WORLD` that make it likely to matter. */
+  /** Overrides of `WORLD` that make the defect likely to show. */
   readonly options?: Partial<Options>;
-  /** The failure of the system our users know that it stands for, by its number there. */
+  /** The number of the known failure in our users' earlier system that this mutant reproduces. */
   readonly failure?: number;
-  /** What is done to the world besides, whether the build is sound or not. */
+  /** A change that applies to both the sound and the defective build. */
   readonly basis?: Damage;
   readonly build: Damage;
-  /** Methods of the core that behave otherwise, for as long as a defective run goes on. */
+  /** Methods of the core that are replaced for the duration of a defective run. */
   readonly patches?: readonly Patch[];
 }
 
-/** A method exchanged for another. Gives back what undoes it. */
+/** Replaces a method, and returns a function that restores it. */
 export type Patch = () => () => void;
 
 export type Damage = (sound: Build) => Build;
@@ -52,10 +52,10 @@ export interface Place {
   readonly env: Environment;
 }
 
-/** Nothing is done to the build: the defect is all in patches. */
+/** Leaves the build unchanged, for mutants that consist only of patches. */
 export const AS_IT_IS: Damage = (build) => build;
 
-/** A method of a class of the core made anew; `make` gets the real one. */
+/** Replaces a method on a class's prototype; `make` receives the original. */
 export function patch<C, K extends keyof C>(
   of: { readonly prototype: C },
   method: K,
@@ -71,7 +71,7 @@ export function patch<C, K extends keyof C>(
   };
 }
 
-/** Puts itself between each process and its node. `make` is called at every start. */
+/** Wraps each node's `step`; `make` is called at every start. */
 export function onStep(make: (step: Step, place: Place) => Step): Damage {
   return (sound) => ({
     ...sound,
@@ -104,7 +104,7 @@ export function onRecord(
   });
 }
 
-/** Replaces answers to clients. */
+/** Replaces responses to clients. */
 export function onAnswer(edit: (response: WebResponse) => WebResponse): Damage {
   return onEffect(() => (effect) => {
     if (effect.kind !== 'respond') return [effect];
@@ -112,7 +112,7 @@ export function onAnswer(edit: (response: WebResponse) => WebResponse): Damage {
   });
 }
 
-/** Replaces pages before they are sent. */
+/** Replaces deltas before they are sent. */
 export function onTell(edit: (page: Members, place: Place) => Members): Damage {
   return onEffect((place) => (effect) => {
     if (effect.kind === 'send-sync' && effect.push !== null) {
@@ -123,12 +123,12 @@ export function onTell(edit: (page: Members, place: Place) => Members): Damage {
   });
 }
 
-/** Neither a verdict about a nonce nor the wish to have something said again. */
+/** Whether a reply is a delta, rather than a nonce verdict or a request to resend a vector. */
 function isPage(told: Json): boolean {
   return membersOf(told)?.['records'] !== undefined;
 }
 
-/** Replaces inputs; undefined swallows one. */
+/** Replaces inputs; undefined drops one. */
 export function onInput(edit: (input: Input, place: Place, now: Now) => Input | undefined): Damage {
   return onStep((step, place) => (now, input) => {
     const edited = edit(input, place, now);
@@ -136,7 +136,7 @@ export function onInput(edit: (input: Input, place: Place, now: Now) => Input | 
   });
 }
 
-/** Replaces pages as they are taken in. */
+/** Replaces deltas as they are received. */
 export function onTold(edit: (page: Members, place: Place, now: Now) => Members): Damage {
   return onInput((input, place, now) => {
     if (input.kind === 'sync-request' && input.push !== null) {
@@ -147,7 +147,7 @@ export function onTold(edit: (page: Members, place: Place, now: Now) => Members)
   });
 }
 
-/** Puts itself before every commit of every disk. */
+/** Intercepts every commit on every disk. */
 export function onCommit(
   commit: (apply: (changes: Changes) => void, changes: Changes, place: Place) => void,
 ): Damage {
@@ -168,7 +168,7 @@ export function onCommit(
   };
 }
 
-/** Exchanges primitives. */
+/** Replaces cryptographic primitives. */
 export function onPrimitives(
   change: (real: Primitives, machine: Machine) => Partial<Primitives>,
 ): Damage {
@@ -182,14 +182,14 @@ export function onPrimitives(
   });
 }
 
-/** The page of a peer that an input brings: as an answer, or handed over with an ask. */
+/** The delta that an input carries: a sync response, or the push of a sync request. */
 export function pageIn(input: Input): Members | undefined {
   if (input.kind === 'sync-response') return input.page as Members;
   if (input.kind !== 'sync-request' || input.push === null) return undefined;
   return input.push as Members;
 }
 
-/** The records of a page, each edited; undefined leaves one out. */
+/** Edits each record of a delta; undefined leaves one out. */
 export function editRecords(page: Members, edit: (record: Record) => Record | undefined): Members {
   const records = (page['records'] as readonly Json[]).flatMap((entry): readonly Json[] => {
     const [kind, id, origin, seq, fields] = entry as [string, string, string, number, Members];

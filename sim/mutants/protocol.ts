@@ -1,5 +1,5 @@
-// Defects of the ACME front: nonces, signatures, what answers say, requests that are never
-// answered. Invariant and never here: see mutant.ts.
+// Mutants of the ACME front end: nonces, signatures, response contents and unanswered requests.
+// The rules in mutant.ts apply.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import type { WebRequest } from '../../core/contract/input.ts';
@@ -171,7 +171,7 @@ export const PROTOCOL: readonly Mutant[] = [
     what: 'each seventh load is never handed to the node that asked for it',
     catchers: ['liveness: clients', 'liveness: nodes', 'liveness: convergence'],
     seeds: 3,
-    // Clients ask again; what a node begins with, it asks for once.
+    // Clients retry, but a node requests its startup loads only once.
     options: { crashesPerHour: 600, faultSecs: 1 },
     build: (sound) => {
       const isLost = everyNth(7);
@@ -209,7 +209,7 @@ function notFound({ headers, route }: WebResponse): WebResponse {
   };
 }
 
-/** An answer of one of these routes with its JSON body edited. */
+/** Edits the JSON body of a successful response from one of these routes. */
 function editBody(
   response: WebResponse,
   routes: readonly string[],

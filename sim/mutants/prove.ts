@@ -1,6 +1,6 @@
-// Looks for a seeded defect: seed after seed, until a checker tells of it. A seed counts only when
-// the sound build passes it, so a checker that cries wolf proves nothing.
-// Invariant: a proof is a function of the defect and the first seed.
+// Runs a mutant seed after seed until a checker catches it. A seed counts only if the sound build
+// passes it, so a false positive proves nothing.
+// Invariant: a proof is a function of the mutant and the first seed.
 
 import type { Result } from '../check/verdict.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -10,25 +10,25 @@ import { WORLD } from './all.ts';
 import type { Damage, Mutant } from './mutant.ts';
 
 export interface Proof {
-  /** Seeds it took, the last one included; undefined: it survived. */
+  /** How many seeds it took, including the last; undefined if the mutant survived. */
   readonly seeds: number | undefined;
-  /** Who told of it first, and everybody who did. */
+  /** The first checker that caught it. */
   readonly first: string | undefined;
   readonly catchers: readonly string[];
-  /** Seeds that the sound build fails: none of them proves anything. */
+  /** Seeds that the sound build fails, which therefore prove nothing. */
   readonly unsound: readonly number[];
 }
 
-/** A run that goes on and on is none. */
+/** Bounds a run that never ends. */
 const MAX_EVENTS = 1_000_000;
 
 /** How thorough a proof is. */
 export interface Effort {
-  /** Ends a run at the first violation: quicker, but nobody else is heard. */
+  /** Ends a run at the first violation, which is faster but misses other catchers. */
   readonly isBrief: boolean;
 }
 
-/** Tries seeds from `from` on, at most `most`. A brief proof leaves out the sound build. */
+/** Tries up to `most` seeds, starting at `from`. A brief proof skips the sound build. */
 export function prove(
   mutant: Mutant,
   from: number,
@@ -49,7 +49,7 @@ export function prove(
   return { seeds: undefined, first: undefined, catchers: [], unsound };
 }
 
-/** The world of a seed in which a defect is looked for. */
+/** The plan in which a mutant runs for a seed. */
 export function worldOf({ options }: Mutant, seed: number): Plan {
   return defaultPlan(seed, { ...WORLD, ...options });
 }
@@ -58,7 +58,7 @@ function runSound({ basis }: Mutant, plan: Plan): Result {
   return runWith(plan, basis === undefined ? {} : { build: basis });
 }
 
-/** Carries a plan out with the defect built in. */
+/** Runs a plan with the defect built in. */
 export function runDefective(mutant: Mutant, plan: Plan, cast: Partial<Setup>): Result {
   const { basis, patches = [] } = mutant;
   const build: Damage = (plain) => mutant.build(basis?.(plain) ?? plain);
@@ -74,7 +74,7 @@ function runWith(plan: Plan, cast: Partial<Setup>): Result {
   return run(plan, { actors: ACTORS, checkers: CHECKERS, maxEvents: MAX_EVENTS, ...cast });
 }
 
-/** A defect may also bring the core to refuse to go on. */
+/** A defect may also be caught by an assertion in the core. */
 function catchersOf({ violations, failure }: Result): readonly string[] {
   const names = violations.map(({ checker }) => checker);
   return [...new Set(failure === undefined ? names : [...names, 'assertion'])];

@@ -1,7 +1,6 @@
-// Defects of what operators decide, and of what happens without being asked: rules that count on some
-// nodes only, recalls that nobody hears of, renewals that two nodes make, work for all that everybody
-// does, sessions without end.
-// Invariant and never here: see mutant.ts.
+// Mutants of operator policy and background jobs: policy enforced on only some nodes, lost recalls,
+// STAR renewals issued by two nodes, singleton jobs run on every node, and sessions that never end.
+// The rules in mutant.ts apply.
 
 import type { Effect } from '../../core/contract/effect.ts';
 import type { Record } from '../../core/crdt/record.ts';

@@ -1,6 +1,6 @@
-// How small the run becomes in which a seeded defect is found: the first seed that shows it is shrunk,
-// and the scenario file that comes of it is read and carried out again with the same defect.
-// Invariant: a shrunk run counts only if its file breaks the same promise.
+// Measures how far a mutant's failing run shrinks. The first failing seed is shrunk, and the
+// resulting scenario file is parsed and run again with the same mutant.
+// Invariant: a shrunk run counts only if its file violates the same invariant.
 
 import { brokenPromises, outcomeOf } from '../scenario/run.ts';
 import { readScenario } from '../scenario/scenario.ts';
@@ -13,7 +13,7 @@ const MAX_RUNS = 300;
 
 export type ShrunkDefect = Pick<Shrunk, 'eventsBefore' | 'eventsAfter' | 'runs'>;
 
-/** Undefined when no seed shows the defect, or the file does not. */
+/** Undefined if no seed shows the defect, or the scenario file does not reproduce it. */
 export function shrinkDefect(mutant: Mutant): ShrunkDefect | undefined {
   const shrunk = firstFailing(mutant);
   if (shrunk === undefined || !showsAgain(mutant, shrunk)) return undefined;

@@ -1,5 +1,5 @@
-// Defects of storage: what is acknowledged and lost, what a restart forgets or uses again, and what
-// a read brings back. Invariant and never here: see mutant.ts.
+// Mutants of storage: acknowledged writes that are lost, state that a restart forgets or reuses,
+// and stale reads. The rules in mutant.ts apply.
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import { CommitLog } from '../../core/runtime/commit-log.ts';
@@ -138,7 +138,7 @@ export const STORAGE: readonly Mutant[] = [
   },
 ];
 
-/** What has to be applied to a disk to take changes back. */
+/** The changes that undo these changes on a disk. */
 function inverse(disk: DiskView, { records, forget, metadata: facts }: Changes): Changes {
   const keys = [...records, ...forget];
   const before = keys.map(({ kind, id }) => disk.get(kind, id));

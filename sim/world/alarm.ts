@@ -1,5 +1,5 @@
-// The one timer of a process, by the monotonic clock of its machine, which may be turned meanwhile.
-// Invariant: it rings once for each time it is set, and never before its clock says so.
+// The single timer of a process. It follows the machine's monotonic clock, which may be adjusted.
+// Invariant: it fires once each time it is set, and never early by that clock.
 
 import type { NodeClock } from '../lib/clock.ts';
 import type { Queue, Timer } from '../lib/queue.ts';
@@ -7,7 +7,7 @@ import type { Queue, Timer } from '../lib/queue.ts';
 export class Alarm {
   readonly #queue: Queue;
   readonly #clock: NodeClock;
-  /** Runs what a timer brings: at once, or when the process goes on. */
+  /** Runs the timer's action now, or when the paused process resumes. */
   readonly #whenAwake: (action: () => void) => void;
   readonly #ring: () => void;
   #monoMs = Number.POSITIVE_INFINITY;
@@ -25,13 +25,13 @@ export class Alarm {
     this.#ring = ring;
   }
 
-  /** Replaces the wish before. */
+  /** Replaces the previous deadline. */
   set(monoMs: number): void {
     this.#monoMs = monoMs;
     this.plan();
   }
 
-  /** The clock was turned: it may be due sooner or later. */
+  /** Reschedules the timer, for example after the clock was adjusted. */
   plan(): void {
     this.#timer?.cancel();
     this.#timer = undefined;

@@ -1,7 +1,7 @@
-// Certificates that a cluster has from before its world begins: an issuance log that begins where there
-// are many has to find them all.
-// Invariant: they are what servers write down of their own, so no client ever asks for one.
-// Never here: how many there are (plan/options.ts).
+// Fills a disk with certificates from before the run, so that a new issuance log has a backlog that
+// it must find in full.
+// Invariant: they are recorded as the server's own certificates, so no client ever requests one.
+// Their number is set in sim/plan/options.ts.
 
 import type { KeyedHash } from '../../core/crdt/digest.ts';
 import { first } from '../../core/crdt/lattice.ts';
@@ -15,7 +15,7 @@ import type { Disk } from './disk.ts';
 const ORIGIN = 'archive.1';
 const STAMP = '000000000001-0000-archive';
 
-/** `hash`: of a cluster, which keeps a digest. */
+/** `hash` is given in a cluster, where nodes keep a digest. */
 export function fillArchive(
   disk: Disk,
   crypto: SimCrypto,

@@ -1,7 +1,7 @@
-// The build of a node as it runs in a simulated world: how a process begins on a disk, with which
-// peers, keys and limits, and who signs.
-// Invariant: a process begins with the disk and the configuration, and nothing else of the past.
-// Never here: effects (shell.ts).
+// Builds a node for the simulator: how a process starts from a disk, its peers, keys and limits,
+// and its signer.
+// Invariant: a process starts from the disk and the configuration, with no other past state.
+// Effects are performed in shell.ts.
 
 import type { Policy } from '../../core/contract/policy.ts';
 import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
@@ -21,7 +21,7 @@ import { profilesOf } from './profiles.ts';
 import { withRules } from './rules.ts';
 
 export const BASE_URL = 'https://ca.sim';
-/** An external account key that is good for any number of accounts; the others are good for one. */
+/** An EAB key that any number of accounts may use; the others are single-use. */
 export const SHARED_KID = 'kid-shared';
 const KIDS = ['kid-0', 'kid-1', 'kid-2', 'kid-3', SHARED_KID] as const;
 const BOOT = stream('node.boot');
@@ -73,7 +73,7 @@ export const POLICY: Policy = {
   autoRenewal: { minLifetimeMs: 10_000, maxDurationMs: DAY_MS },
 };
 
-/** The policy of a node: with the issuance log, unless it is too old to know of one. */
+/** A node's policy, which includes the issuance log unless the node is a legacy peer. */
 export function policyOf(index: number, options: Options): Policy {
   const { older, nodes, logSecs } = options;
   const plain = { ...POLICY, externalAccountRequired: options.bindings === 1 };
@@ -82,13 +82,13 @@ export function policyOf(index: number, options: Options): Policy {
   if (logSecs === 0 || index < older) return policy;
   const founder = `n${older < nodes && !isJoiner(older, options) ? older : 0}`;
   const logged = { ...policy, log: { id: 'log', founder, intervalMs: logSecs * 1000 } };
-  // Older nodes could not finish such orders, a voter that lies can stop the log, and the real CA has
-  // no key of one.
+  // Legacy peers could not finish orders for the log's CA, a Byzantine voter can stall the log, and
+  // the real CA has no log key.
   const isPlain = older > 0 || options.liars > 0 || options.realCrypto === 1;
   return isPlain ? logged : withLogCa(logged);
 }
 
-/** A policy under which a node keeps the issuance log from now on, or does so no more. */
+/** The policy with the issuance log switched on or off. */
 export function withLog(policy: Policy, index: number, options: Options, keepsIt: boolean): Policy {
   const { log: _, ...rest } = policy;
   const { log } = policyOf(index, options);
@@ -136,27 +136,27 @@ export function createNode(machine: Machine, env: Environment, crypto: SimCrypto
 }
 
 /**
- * The URLs in the configuration of a node. Where there are rules, all nodes have one configuration, and
- * each finds itself in it.
+ * The peer URLs in a node's configuration. In runs with `rules`, all nodes share one configuration,
+ * so each also finds its own URL there.
  */
 export function peersOf(own: number, env: Environment, isReloaded = false): readonly string[] {
   const { options } = env;
   return Array.from({ length: options.nodes }, (_, index) => index)
     .filter((index) => {
       if (index === own) return options.rules === 1;
-      // Whoever has joined is written down with the next change of the configuration.
+      // Nodes that have joined are added at the next configuration reload.
       return mayCall(own, index, options) || (isReloaded && env.bootOf(index) > 0);
     })
     .map((index) => `http://${env.nodeName(index)}`);
 }
 
-/** Whom a node has in its configuration: one who joins knows node 0, and nobody knows him. */
+/** Whether `other` is a configured peer: a joining node lists only node 0, and none lists it. */
 export function mayCall(own: number, other: number, options: Options): boolean {
   if (own === other || isJoiner(other, options)) return false;
   return other === 0 || !isJoiner(own, options);
 }
 
-/** What the disk knows of the replica; a fresh database gets an origin never used before. */
+/** The replica state on the disk; a fresh database gets an origin that was never used. */
 function replicaAtStart({ disk, id, index, boot }: Machine): ReplicaState {
   const name = `${id}-${index}-${boot}`;
   const known = replicaFrom(disk.metadata, name);

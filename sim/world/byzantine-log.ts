@@ -1,12 +1,12 @@
-// What a member that lies says about the issuance log: votes that it denies, batches that were never
-// chosen, and one ballot with a batch for each reader.
-// Invariant and never here: see lies.ts.
+// Byzantine messages about the issuance log: denied votes, batches that were never chosen, and one
+// ballot with a different batch for each receiver.
+// The rules in byzantine-messages.ts apply.
 
 import { toBase64 } from '../../core/lib/bytes.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import type { Lie, Members } from './byzantine-messages.ts';
 
-/** The hash of a log that nobody has. */
+/** The hash of a log that no node has. */
 const OTHER_HEAD = toBase64(new Uint8Array(32));
 
 export const LOG_LIES: readonly Lie[] = [
@@ -58,7 +58,7 @@ export const LOG_LIES: readonly Lie[] = [
   },
 ];
 
-/** Whether a message is an answer about the log. */
+/** Whether a message is a Paxos reply. */
 export function isLogAnswer(page: Json): page is Members {
   return isJsonObject(page) && 'isFork' in page;
 }
@@ -74,7 +74,7 @@ function withBatch(
   return { ...message, batch: { ...batch, entries: change(entries) } };
 }
 
-/** What stands for one certificate is said of the next. */
+/** Gives each certificate the entry of the next one. */
 function exchanged(entries: readonly Json[]): readonly Json[] {
   const parts = entries.map((entry) => String(entry).split(' '));
   return parts.map(([serial], at) => `${serial} ${parts[(at + 1) % parts.length]![1]}`);

@@ -1,24 +1,24 @@
-// What a member with valid keys can send that is well formed and not true: one row for each way of
-// lying. A lie works on a page (an answer, or what is handed over with an ask) or on an ask.
-// Invariant: a lie is a function of the message, what the liar remembers and the draws; what comes
-// out is JSON that an honest reader has to look at. Never here: when and to whom is lied (liar.ts);
-// vandalism: whoever has valid keys may revoke everything, and write a register for the last time.
+// The well-formed but false messages that a Byzantine member with valid keys can send, one per
+// table row. Each mutates a sync request or a delta (a response, or a push with a request).
+// Invariant: a mutation is a function of the message, the sender's history and the random draws,
+// and yields JSON that an honest receiver must process. byzantine.ts chooses when and to whom.
+// Out of scope: vandalism. Any member can revoke everything or make a register's final write.
 
 import type { Json } from '../../core/lib/json.ts';
 import type { Sequence } from '../lib/prng.ts';
 
 export type Members = { readonly [member: string]: Json };
 
-/** What a liar has at hand. */
+/** The inputs of a mutation. */
 export interface Tools {
   readonly draw: Sequence;
-  /** Pages sent before, newest last, to whomever. */
+  /** Deltas sent earlier to any peer, newest last. */
   readonly sent: readonly Members[];
-  /** Who will read it, for telling everybody something else. */
+  /** The receiver, so that each peer can be sent something different. */
   readonly reader: number;
 }
 
-/** The message as it is sent instead; undefined when this lie cannot be told with it. */
+/** The mutated message; undefined if the mutation does not apply to it. */
 type Bend = (message: Members, tools: Tools) => Members | undefined;
 
 export interface Lie {
@@ -29,9 +29,9 @@ export interface Lie {
 
 const FAR_FUTURE = 'ffffffffffff-ffff-liar';
 const FAR_PAST = '000000000000-0000-liar';
-/** More than any page may hold. */
+/** More records than a delta may hold. */
 const TOO_MANY = 10_001;
-/** Members of registers that typed readers cannot do without. */
+/** Register members that typed readers require. */
 const READ_BY_ALL: ReadonlySet<string> = new Set([
   'account',
   'authorizations',
@@ -110,7 +110,7 @@ function equivocal(record: Json[], { reader }: Tools): void {
   record[4] = { ...(record[4] as Members), 'x-told': `to n${reader}` };
 }
 
-/** What `made` and `key` hold is read by everybody; of all these, nothing can be. */
+/** Replaces the values of `made`, `key` and `csr`, which every node reads, with unreadable ones. */
 function hollow(record: Json[], { draw }: Tools): void {
   const value = draw.pick<Json>([null, 7, 'nonsense', [], {}]);
   const fields = record[4] as Members;
@@ -119,7 +119,7 @@ function hollow(record: Json[], { draw }: Tools): void {
   record[4] = { ...fields, ...Object.fromEntries(changed) };
 }
 
-/** One member of what is in a register: of the wrong type, far out of range, or gone. */
+/** Makes one member of a register's value missing, mistyped or far out of range. */
 function senseless(record: Json[], { draw }: Tools): void {
   const at = draw.below(4);
   record[4] = onRegisters(record[4] as Members, (register) => {
@@ -142,7 +142,7 @@ function unknownWork(record: Json[]): void {
   record[4] = { status: 'processing' };
 }
 
-/** A lease that nobody can take over any more; whoever may revoke all may delay one order. */
+/** A lease that can never be taken over. A member that can revoke everything may delay an order. */
 function saturated(record: Json[], { reader }: Tools): void {
   const fields = record[4] as Members;
   if (!isObject(fields['owner'])) return;
@@ -150,7 +150,7 @@ function saturated(record: Json[], { reader }: Tools): void {
   record[4] = { ...fields, owner: { ...fields['owner'], epoch, node: `n${reader}` } };
 }
 
-/** Makes the page complete, if need be, with another vector. */
+/** Changes the vector that the last delta of a sync carries. */
 function claim(change: (vector: readonly Json[], draw: Sequence) => readonly Json[]): Bend {
   return (page, { draw }) => {
     const complete = page['complete'];
@@ -160,7 +160,7 @@ function claim(change: (vector: readonly Json[], draw: Sequence) => readonly Jso
   };
 }
 
-/** Some entries of a vector, further on than they are. */
+/** Advances some entries of a vector beyond the truth. */
 function inflated(vector: readonly Json[], draw: Sequence): readonly Json[] {
   return vector.map((entry) => {
     const [origin, seq] = entry as [string, number];
@@ -195,7 +195,7 @@ function vectorOfComplete({ complete }: Members): Json {
   return isObject(complete) ? complete['vector']! : [];
 }
 
-/** A vector with its entries changed, or those in which it differs from the one that it names. */
+/** Changes a vector's entries or, if it is delta-encoded, those of its diff. */
 function changed(
   vector: Json,
   change: (vector: readonly Json[], draw: Sequence) => readonly Json[],
@@ -205,7 +205,7 @@ function changed(
   return { ...vector, but: change(vector['but'] as readonly Json[], draw) };
 }
 
-/** Everywhere in the message the name of a vector that nobody has said. */
+/** Makes every vector in the message refer to a base vector that was never sent. */
 function unheardOf(message: Members, { draw }: Tools): Members | undefined {
   const same = draw.u32().toString(36).padStart(22, 'x');
   const names = ['vector', 'base', 'floor'].filter((name) => name in message);
@@ -234,7 +234,7 @@ function emptyListing(page: Members): Members | undefined {
   return { ...page, listing: { ...listing, records: [], through: null } };
 }
 
-/** The page says that the reader has made more events than it remembers. */
+/** Claims that the receiver has written more events than it remembers. */
 function memories(page: Members, { draw }: Tools): Members | undefined {
   const { known } = page;
   if (!Array.isArray(known)) return undefined;
@@ -244,7 +244,7 @@ function memories(page: Members, { draw }: Tools): Members | undefined {
 
 function oversized(page: Members, { draw }: Tools): Members | undefined {
   const [record] = (page['records'] ?? []) as readonly Json[];
-  // Big messages take their time here as well: now and then is enough.
+  // Large messages are slow to simulate too, so send them only occasionally.
   if (record === undefined || !draw.chance(100_000)) return undefined;
   return { ...page, records: Array.from({ length: TOO_MANY }, () => record) };
 }

@@ -1,8 +1,8 @@
-// The members of a world that lie: what they send to others is bent on its way out. They have valid
-// keys, so everybody must read them; inside they run the honest core. When the world heals they are
-// shut out and removed, as operators do with a node that the log names.
-// Invariant: whether a message is bent, and how, is keyed by its link and the moment it is sent.
-// Never here: which lies there are (lies.ts).
+// Byzantine members. They run the honest core, but their outgoing messages are mutated, and their
+// valid keys make peers accept them. When faults stop they are cut off and removed, as operators
+// would do with a node that the logs implicate.
+// Invariant: whether and how a message is mutated is keyed by its link and send time. The mutations
+// are in byzantine-messages.ts and byzantine-log.ts.
 
 import { type Draws, stream } from '../lib/prng.ts';
 import { isLiar } from '../plan/members.ts';
@@ -15,7 +15,7 @@ import type { Content } from './message.ts';
 const LIES_NOW = stream('liar.lies');
 const WHICH = stream('liar.which');
 const HOW = stream('liar.how');
-/** Pages a liar remembers. */
+/** How many sent deltas a Byzantine node remembers. */
 const REMEMBERED = 20;
 
 export class Liars {
@@ -31,7 +31,7 @@ export class Liars {
     this.#mark = mark;
   }
 
-  /** From now on nobody talks to them. */
+  /** Cuts off all Byzantine nodes. */
   silence(): void {
     this.#areSilent = true;
   }
@@ -40,7 +40,7 @@ export class Liars {
     return this.#areSilent && (isLiar(from, this.#options) || isLiar(to, this.#options));
   }
 
-  /** What is sent instead of this. `key` names the message on its link. */
+  /** The content to send instead. `key` identifies the message on its link. */
   bend(from: Endpoint, to: Endpoint, content: Content, key: number): Content {
     if (!isLiar(from, this.#options)) return content;
     if (content.kind === 'poll' || (content.kind === 'page' && isLogAnswer(content.page))) {
@@ -60,7 +60,7 @@ export class Liars {
     return this.#remember(from, bent);
   }
 
-  /** What is said about the issuance log. */
+  /** Mutates a Paxos message of the issuance log. */
   #bendVote(
     from: Endpoint,
     to: Endpoint,

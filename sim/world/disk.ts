@@ -1,7 +1,7 @@
-// What one node has durable: records with the indexes a database would have, and small metadata.
-// Commits arrive here whole and only once they are durable; what was not, is not here.
-// Invariant: a disk changes in `apply` only; records are shared, never copied, never changed.
-// Never here: time, failures (storage.ts), what records mean.
+// One node's durable state: records, indexed as in a database, and metadata. Commits arrive here
+// whole, and only once they are durable.
+// Invariant: only `apply` changes a disk. Records are shared, never copied or mutated. Timing and
+// failures are simulated in storage.ts, and the disk does not interpret records.
 
 import type { Effect, RangeQuery } from '../../core/contract/effect.ts';
 import type { Loaded } from '../../core/contract/input.ts';
@@ -10,7 +10,7 @@ import { isLocal, keyText, type Record, type RecordKey } from '../../core/crdt/r
 import { DotIndex } from './dot-index.ts';
 import type { Changes, DiskView } from './observation.ts';
 
-/** A copy of a disk that nothing changes any more: a backup. */
+/** An immutable copy of a disk: a backup. */
 export interface DiskImage {
   readonly rows: ReadonlyMap<string, Record>;
   readonly metadata: ReadonlyMap<string, string>;
@@ -55,7 +55,7 @@ export class Disk implements DiskView {
     for (const { record } of this.#rows.values()) if (!isLocal(record)) yield record;
   }
 
-  /** Everything that a load asks for. */
+  /** Serves a load effect. */
   read({ keys, selections, ranges }: Extract<Effect, { kind: 'load' }>): Loaded {
     return {
       records: this.load(keys),
@@ -82,7 +82,7 @@ export class Disk implements DiskView {
     return this.#dots.after(origin, afterSeq, limit);
   }
 
-  /** One transaction. */
+  /** Applies one transaction. */
   apply({ records, forget, metadata, local = [] }: Changes): void {
     for (const record of records) this.#put(record);
     for (const record of local) this.#put(record);
@@ -98,7 +98,7 @@ export class Disk implements DiskView {
     return { rows: new Map(rows), metadata: new Map(this.#metadata) };
   }
 
-  /** The smallest indexed set that holds everything the selection can meet. */
+  /** The smallest index set that contains every possible match. */
   #candidates(selection: Selection): Iterable<Record> {
     let best: Map<string, Record> | undefined = this.#index.get(selection.kind);
     for (const column of INDEXED) {

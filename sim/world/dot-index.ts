@@ -1,16 +1,16 @@
-// Records by the dot they carry: per origin a list sorted by number, for what a peer has not seen.
-// Invariant: `after` gives exactly the records held now, each once, by number.
+// Indexes records by dot, as one sorted list per origin, to find those that a peer has not seen.
+// Invariant: `after` returns only current records, each once, in sequence order.
 
 import type { Origin, Record } from '../../core/crdt/record.ts';
 
 interface Log {
-  /** Sorted by number; undefined where a record has moved on to another dot. */
+  /** Sorted by sequence number; undefined where a record was removed or has a new dot. */
   entries: (Record | undefined)[];
   numbers: number[];
   holes: number;
 }
 
-/** Holes are closed when they are this many and more than half. */
+/** A list is compacted when its holes exceed both this number and half of its length. */
 const HOLES = 32;
 
 export class DotIndex {
@@ -31,7 +31,7 @@ export class DotIndex {
       log.entries[at] = record;
       log.holes--;
     } else {
-      // Also two records with one dot, which the checkers report: both are kept, as a table would.
+      // Two records with one dot (which checkers report) are both kept, as a table would keep them.
       log.numbers.splice(at, 0, seq);
       log.entries.splice(at, 0, record);
     }

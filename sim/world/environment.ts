@@ -1,6 +1,6 @@
-// What the parts of a world (machines, network, faults) share with each other, and the parts of a
-// build that a test may exchange to prove that a defect is found.
-// Invariant: nothing here decides anything.
+// The context that machines, network and faults share, and the parts of a build that a test may
+// replace to prove that a defect is found.
+// Interfaces only; no logic.
 
 import type { IssueAnswer, IssueRequest } from '../../core/contract/issuance.ts';
 import type { CrlOrder } from '../../core/host/ports.ts';
@@ -20,26 +20,26 @@ export interface Environment {
   readonly network: Network;
   readonly build: Build;
   readonly digestKey: readonly [number, number, number, number];
-  /** Names and indexes of machines, as peers know each other. */
+  /** Converts between machine indexes and the names by which peers address them. */
   nodeName(index: number): string;
   nodeIndex(name: string): number;
   /** The node id that runs at an endpoint. */
   idOf(index: number): string;
-  /** Starts of the machine so far: each process has fast keys of its own. */
+  /** How often the machine has started; each process has its own session keys. */
   bootOf(index: number): number;
   internet(): Internet;
   observe(observation: Observation): void;
   mark(name: string, node: number): void;
   buildCrl(node: number, order: CrlOrder): Uint8Array;
-  /** The core threw: a bug of its own. */
+  /** Reports that the core threw, which is a bug. */
   broken(node: number, occasion: string, error: unknown): void;
-  /** A process has ended; somebody starts it after `downUs`, or 0: when they come to it. */
+  /** A process has ended. It restarts after `downUs`, or after a default delay if that is 0. */
   died(node: number, downUs: number): void;
 }
 
-/** What a test build may replace by something defective. */
+/** The parts that a mutant may replace. */
 export interface Build {
-  /** A node on what the machine's disk holds. */
+  /** Creates a node from the contents of the machine's disk. */
   createNode(machine: Machine, env: Environment): Node;
   issue(request: IssueRequest, node: number): IssueAnswer;
 }

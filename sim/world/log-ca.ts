@@ -1,6 +1,6 @@
-// The CA that issues through the log: first what has to be in the log, then the certificate, for a
-// proof that leads from it to what was signed.
-// Invariant: a pure function of the request, as every CA here.
+// The simulated CA that issues through the log. It first returns the log entry, and then, given an
+// inclusion proof from that entry to a signed subtree, the certificate.
+// Invariant: like every simulated CA, it is a pure function of the request.
 
 import type { IssueAnswer, IssueRequest } from '../../core/contract/issuance.ts';
 import type { CaPolicy, Policy } from '../../core/contract/policy.ts';
@@ -14,7 +14,7 @@ import type { SimCrypto } from '../lib/crypto.ts';
 
 const ID = 'log';
 
-/** The policy of a node whose profile `short` is for certificates out of the log. */
+/** Adds the log's CA to a policy, and makes the profile `short` use it. */
 export function withLogCa(policy: Policy): Policy {
   const short = policy.profiles!.get('short')!;
   const logged = { ...short, terms: { ...short.terms, ca: ID } };
@@ -26,7 +26,7 @@ export function withLogCa(policy: Policy): Policy {
   };
 }
 
-/** Issues for an order, whichever CA it is for. */
+/** Issues for an order, with whichever CA it names. */
 export function issueOrLog(crypto: SimCrypto, request: IssueRequest): IssueAnswer {
   const { proof, ...rest } = request;
   const made = crypto.issue(rest);
@@ -41,7 +41,7 @@ export function issueOrLog(crypto: SimCrypto, request: IssueRequest): IssueAnswe
     at,
     proof.inclusion.map((each) => fromBase64(each)!),
   );
-  // A member that lies can have had another entry written for the order.
+  // A Byzantine member may have had a different entry logged for this order.
   if (hash === undefined || toBase64(hash) !== proof.signature) {
     return { ok: false, problem: 'serverInternal', detail: 'the log has another entry' };
   }

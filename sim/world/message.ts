@@ -53,7 +53,7 @@ export type Content =
   | { readonly kind: 'request'; readonly call: number; readonly web: WebRequest }
   /** An operator's command to the admin listener. */
   | { readonly kind: 'command'; readonly call: number; readonly command: Command }
-  /** An operator asks for a new KEM key, which takes more than the core. */
+  /** An operator requests a new KEM key, which involves the shell as well as the core. */
   | { readonly kind: 'rotate'; readonly call: number }
   /** The client has closed the connection. */
   | { readonly kind: 'hangup'; readonly call: number }

@@ -1,8 +1,8 @@
-// The simulated network: one queue per directed link, in order unless a message may overtake, with
-// delay, loss, duplication, damage and cuts. Damage is found by the receiver (TLS, sealed
-// envelopes) and the message is thrown away.
-// Invariant: what happens to a message is keyed by its link and the moment it was sent, so taking
-// another message out of a run changes nothing for it.
+// The simulated network: one queue per directed link, FIFO unless a message is reordered, with
+// delay, loss, duplication, corruption and partitions. A corrupted message is dropped, because the
+// receiver would detect it (TLS, sealed envelopes).
+// Invariant: a message's fate is keyed by its link and send time, so removing another message from
+// a run does not affect it.
 
 import { type Draws, stream } from '../lib/prng.ts';
 import type { Queue } from '../lib/queue.ts';
@@ -13,7 +13,7 @@ import type { Liars } from './byzantine.ts';
 import type { Content, Message } from './message.ts';
 import type { Observation } from './observation.ts';
 
-/** What the network needs of its world. */
+/** What the network needs from the simulation. */
 export interface NetworkHost {
   readonly queue: Queue;
   readonly draws: Draws;
@@ -27,9 +27,9 @@ interface Link {
   readonly from: Endpoint;
   readonly to: Endpoint;
   readonly entity: number;
-  /** Cuts that lie on it now. */
+  /** The number of partitions that currently cut this link. */
   cuts: number;
-  /** Bad-link decisions in force, the last one counts. */
+  /** Active link faults; the last one applies. */
   readonly faults: LinkDecision[];
   lastArrivalUs: number;
   lastSentUs: number;
@@ -72,12 +72,12 @@ export class Network {
     const isDamaged = draws.chance(rates.corruptPpm, DAMAGE, link.entity, key);
     this.#travel(link, message, isDamaged, this.#delay(delayUs, DELAY, link, key), key);
     if (!draws.chance(rates.duplicatePpm, DUPLICATE, link.entity, key)) return;
-    // The copy is late by much more than what is usual, so that it meets another state.
+    // The duplicate arrives much later than usual, so that it meets a different state.
     const lateUs = this.#delay(delayUs * 20, SECOND_DELAY, link, key);
     this.#travel(link, message, false, lateUs, undefined);
   }
 
-  /** Begins or ends a cut. */
+  /** Starts or ends a partition. */
   cut({ from, to, bothWays }: PartitionDecision, isOver: boolean): void {
     const change = isOver ? -1 : 1;
     for (const a of from) {
@@ -88,7 +88,7 @@ export class Network {
     }
   }
 
-  /** Begins or ends a bad link. */
+  /** Starts or ends a link fault. */
   worsen(decision: LinkDecision, isOver: boolean): void {
     const { faults } = this.#link(decision.from, decision.to);
     if (!isOver) faults.push(decision);
@@ -104,7 +104,7 @@ export class Network {
     }
   }
 
-  /** `key` undefined: may overtake. */
+  /** Schedules delivery. Without a `key`, the message may always overtake others. */
   #travel(
     link: Link,
     message: Message,
@@ -139,7 +139,7 @@ export class Network {
     this.#host.observe({ kind: 'dropped', atUs: this.#host.queue.nowUs, message, why });
   }
 
-  /** A quarter of the mean for every message, the rest as chance will have it. */
+  /** A fixed quarter of the mean, plus an exponentially distributed remainder. */
   #delay(meanUs: number, of: number, link: Link, key: number): number {
     const least = (meanUs >> 2) + 1;
     return least + this.#host.draws.exponential(meanUs - (meanUs >> 2), of, link.entity, key);
@@ -164,7 +164,7 @@ export class Network {
     return link;
   }
 
-  /** Names a message of a link by when it was sent; several of one moment are counted. */
+  /** Identifies a message on a link by its send time, with a counter to break ties. */
   #keyOf(link: Link, nowUs: number): number {
     link.ties = nowUs === link.lastSentUs ? link.ties + 1 : 0;
     link.lastSentUs = nowUs;
@@ -174,12 +174,12 @@ export class Network {
 
 const NO_FAULTS = { lossPpm: 0, duplicatePpm: 0, corruptPpm: 0 };
 
-/** A moment as the index of a draw. */
+/** Turns a time into the index of a random draw. */
 export function momentKey(atUs: number): number {
   return (atUs | 0) ^ Math.imul(Math.floor(atUs / 0x1_0000_0000), 0x85ebca77);
 }
 
-/** Clients are endpoints as well; links between them and nodes are as good or bad as any. */
+/** Clients are endpoints too, and their links suffer the same faults as any other. */
 export function isClient(endpoint: Endpoint): boolean {
   return endpoint >= CLIENTS;
 }

@@ -1,18 +1,18 @@
-// The KEM keys of a simulated node as its disk holds them: which key is the present one, which one
-// came before and still opens, and when the present one was made. A key is but a name here.
-// Invariant: a disk that knows of no rotation has the first key.
+// The KEM keys on a simulated node's disk: the current key, its creation time, and the previous
+// key, which can still open messages. A simulated key is just a name.
+// Invariant: a disk with no recorded rotation has the initial key.
 
 import type { Disk } from './disk.ts';
 import type { Changes } from './observation.ts';
 
-/** The name of a disk's fact. */
+/** The metadata entry that holds the keys. */
 const FACT = 'node-key/kem';
 const SEPARATOR = ' ';
 const FIRST: NodeKeys = { present: 'a2Vt', before: '', madeMs: 0 };
 
 export interface NodeKeys {
   readonly present: string;
-  /** Empty: there was none. */
+  /** Empty if there is no previous key. */
   readonly before: string;
   readonly madeMs: number;
 }
@@ -24,13 +24,13 @@ function keysOn(metadata: ReadonlyMap<string, string>): NodeKeys {
   return { present, before, madeMs: Number(madeMs) };
 }
 
-/** What has them on a disk. */
+/** The changes that store the keys on a disk. */
 export function changesOf({ present, before, madeMs }: NodeKeys): Changes {
   const metadata = new Map([[FACT, [present, before, madeMs].join(SEPARATOR)]]);
   return { records: [], forget: [], metadata };
 }
 
-/** Of the process that begins now. A disk that comes up empty keeps the id of its node, and so keys. */
+/** The keys of a starting process. A node with an emptied disk keeps its id, and so its keys. */
 export function keysAtStart(disk: Disk, former: NodeKeys | undefined): NodeKeys {
   if (disk.metadata.size > 0 || former === undefined) return keysOn(disk.metadata);
   disk.apply(changesOf(former));

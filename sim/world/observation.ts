@@ -1,13 +1,13 @@
-// What can be seen of a run, in the order it happens: the only thing that checkers, the trace and
-// its hash read. Observations are plain data that nobody may change.
-// Invariant: whatever makes a difference to the outcome of a run is observed.
+// The observable events of a run, in order. They are immutable plain data, and the only input of
+// checkers, the trace and the trace hash.
+// Invariant: everything that affects the outcome of a run is observed.
 //
-// Legend: `node`, `client` count from 0; times are virtual microseconds; `boot` counts the starts
-// of a node from 1. Reads as: step (the core got an input and returned effects), durable (a commit
-// is on disk), visible (an effect was performed), crash / stop (a process died of a
-// fault / of itself), start (a process begins with what its disk holds), disk (somebody put another
-// disk in), sent / delivered / dropped (a message), call / reply (a request as its client sees it),
-// fault (a decision takes effect, or ends), phase, mark (a situation worth reaching), note.
+// `node` and `client` count from 0, `boot` counts a node's starts from 1, and times are virtual
+// microseconds. Kinds: step (the core got an input and returned effects), durable (a commit is on
+// disk), visible (an effect was performed), crash / stop (a process was killed / stopped itself),
+// start (a process starts from its disk), disk (a disk was replaced), sent / delivered / dropped (a
+// message), call / reply (a request as its client sees it), fault (a planned fault starts or ends),
+// phase, mark (a coverage mark), note.
 
 import type { Effect, RangeQuery, WebResponse } from '../../core/contract/effect.ts';
 import type { Input, WebRequest } from '../../core/contract/input.ts';
@@ -19,16 +19,16 @@ import type { Boundary } from '../../core/runtime/executor.ts';
 import type { Decision } from '../plan/plan.ts';
 import type { Message } from './message.ts';
 
-/** A disk as others may see it. */
+/** A read-only view of a disk. */
 export interface DiskView {
   readonly size: number;
   readonly metadata: ReadonlyMap<string, string>;
   get(kind: string, id: string): Record | undefined;
-  /** All records, in no order that means anything but the same in every run. */
+  /** All replicated records, in an arbitrary but deterministic order. */
   records(): IterableIterator<Record>;
-  /** As a database answers it: whole records, by id, at most `limit`. */
+  /** Like a database query: whole records, sorted by id, at most `limit`. */
   select(selection: Selection): readonly Record[];
-  /** Records of one origin beyond a number, by number. */
+  /** One origin's records after a sequence number, in sequence order. */
   range(query: RangeQuery): readonly Record[];
 }
 
@@ -37,7 +37,7 @@ export type { Changes };
 /** Where a process was when it crashed. `idle`: between two events. */
 export type CrashPoint = Boundary | { readonly at: 'idle' };
 
-/** What came of a call: an answer, or a connection that was refused or broke. */
+/** The outcome of a call: a response, or a refused or reset connection. */
 export type Reply =
   | { readonly kind: 'response'; readonly response: WebResponse }
   | { readonly kind: 'refused' }
@@ -46,7 +46,7 @@ export type Reply =
 export const PHASES = ['safety', 'liveness', 'end'] as const;
 export type Phase = (typeof PHASES)[number];
 
-/** Why a disk is another than before. */
+/** How a disk was replaced. */
 export type DiskExchange = 'restored' | 'emptied' | 'damaged' | 'cloned';
 
 interface Seen {
@@ -69,7 +69,7 @@ export type Observation =
       readonly input: Input;
       readonly effects: readonly Effect[];
     })
-  /** The disk already holds it. */
+  /** The disk already holds the changes. */
   | (AtNode & { readonly kind: 'durable'; readonly changes: readonly Changes[] })
   | (AtNode & { readonly kind: 'visible'; readonly effect: Effect })
   /** `lost`: changes that were not durable, oldest first. */
@@ -83,12 +83,12 @@ export type Observation =
       readonly reason: string;
       readonly lost: readonly Changes[];
     })
-  /** The node is down, and its disk is another from now on. */
+  /** The node's disk was replaced while it was down. */
   | (AtNode & {
       readonly kind: 'disk';
       readonly how: DiskExchange;
       readonly disk: DiskView;
-      /** For a restored one: when the backup was taken. */
+      /** For a restored disk: when the backup was taken. */
       readonly ofUs: number;
     })
   | (Seen & { readonly kind: 'sent'; readonly message: Message })
@@ -109,7 +109,7 @@ export type Observation =
   | (Seen & { readonly kind: 'fault'; readonly decision: Decision; readonly isOver: boolean })
   | (Seen & { readonly kind: 'phase'; readonly phase: Phase })
   | (Seen & { readonly kind: 'mark'; readonly name: string; readonly node: number })
-  /** What an actor wants to be read in the trace; `node` and `client` are -1 when there is none. */
+  /** An actor's line for the trace; `node` and `client` are -1 when they do not apply. */
   | (AtNode & { readonly kind: 'note'; readonly client: number; readonly text: string });
 
 export type ObservationKind = Observation['kind'];

@@ -1,6 +1,6 @@
-// The profiles that simulated nodes offer. A reload changes what one of them says, on one node at a time,
-// so that an order made before is issued for by nodes that would say something else by now.
-// Invariant: the names are the same on all nodes at all times.
+// The profiles that simulated nodes offer. A reload changes their terms on one node at a time, so
+// an earlier order can be issued by a node whose profile now differs.
+// Invariant: profile names are the same on all nodes at all times.
 
 import type { Policy } from '../../core/contract/policy.ts';
 import type { Profile } from '../../core/contract/profile.ts';
@@ -8,12 +8,12 @@ import type { Json } from '../../core/lib/json.ts';
 import { withClosedNames } from './rules.ts';
 
 const HOUR_MS = 3_600_000;
-/** The external account keys whose accounts may choose the profile `closed`. */
+/** The EAB keys whose accounts may choose the profile `closed`. */
 export const ADMITTED: readonly string[] = ['kid-0', 'kid-shared'];
 
-/** What clients ask for; there is no profile `unknown`. */
+/** The profiles that clients request; `unknown` does not exist. */
 export const CHOICES = ['none', 'short', 'closed', 'unknown'] as const;
-/** Where there are rules, a profile for hosts with a name and with one of these kinds of keys. */
+/** In runs with `rules`: a profile restricted to DNS names and to `KEY_TYPES`. */
 export const KEYED = 'keyed';
 export const KEY_TYPES: readonly string[] = ['ec:P-256', 'ed25519'];
 
@@ -47,8 +47,8 @@ export function profilesOf(hours: number, hasKeyed = false): ReadonlyMap<string,
 }
 
 /**
- * The policy after a reload; `profileHours` is how long certificates of the profiles last, `closedNames`
- * how many of the names that several clients have nobody may order any more.
+ * The policy after a reload. `profileHours` is the validity of the profiles' certificates, and
+ * `closedNames` is how many of the shared names are forbidden.
  */
 export function reloaded(
   policy: Policy,
@@ -66,7 +66,7 @@ export function reloaded(
   return closedNames === undefined ? next : withClosedNames(next, Number(closedNames));
 }
 
-/** Somebody has made the external account keys of this node anew, and of no other. */
+/** Simulates regenerating the EAB secrets on this node only. */
 function withOtherSecrets({ eabKeys }: Policy): Policy['eabKeys'] {
   return new Map([...eabKeys].map(([kid, secret]) => [kid, secret.map((byte) => byte + 1)]));
 }

@@ -1,18 +1,19 @@
-// What some simulated worlds allow: which names an account may order, and how many orders, accounts and
-// mails there may be within an hour. Invariant: every client may have its last certificate, once the limits
-// are lifted. Never here: what a right refusal is (sim/check/model-rules.ts).
+// The issuance policy of runs with `rules`: which names an account may order, and the hourly limits
+// on orders, accounts and emails.
+// Invariant: once the limits are lifted, every client can get its last certificate. The correct
+// errors are defined in sim/check/model-rules.ts.
 
 import { accountIdFor } from '../../core/acme/account.ts';
 import type { Policy } from '../../core/contract/policy.ts';
 import type { OrderRules, Rules } from '../../core/contract/rules.ts';
 import { cheapCrypto, clientKey } from '../lib/crypto.ts';
 
-/** Names that several clients order, and one of which nobody may have from the beginning on. */
+/** How many names are shared between clients. The first is forbidden from the start. */
 const MAX_SHARED = 6;
 /** Clients behind one address. */
 const NEIGHBOURS = 4;
 
-/** External account keys that operators make while the CA runs, where there are operators. */
+/** EAB keys that operators create at runtime, in runs with operators. */
 export const MADE_KIDS = ['made-0', 'made-1', 'made-shared'] as const;
 export function madeSecret(kid: string): Uint8Array {
   return new Uint8Array(32).fill(100 + kid.length + kid.charCodeAt(5));
@@ -38,13 +39,13 @@ export function withRules(policy: Policy): Policy {
   return { ...policy, allowsSubdomains: true, challengeTypes, rules, mail };
 }
 
-/** Nobody may order so many of the names that several clients have, from now on. */
+/** Forbids the first `count` shared names. */
 export function withClosedNames(policy: Policy, count: number): Policy {
   const { rules } = policy;
   return rules === undefined ? policy : { ...policy, rules: { ...rules, excluded: closed(count) } };
 }
 
-/** An hour is longer than a healed world has: all may order as much as they like. */
+/** Lifts all rate limits, because the liveness phase is too short to wait an hour for them. */
 export function withoutLimits(policy: Policy): Policy {
   const { rules } = policy;
   if (rules === undefined) return policy;
@@ -56,7 +57,7 @@ export function withoutLimits(policy: Policy): Policy {
   return { ...policy, rules: { excluded, accounts, bindings: new Map(bindings) }, mail };
 }
 
-/** As the listener for clients has it. */
+/** A client's IP address, as the ACME listener reports it. */
 export function addressOf(client: number): string {
   return `198.51.100.${Math.floor(client / NEIGHBOURS) % 256}`;
 }
@@ -66,7 +67,7 @@ function closed(count: number): { readonly dns: readonly string[] } {
   return { dns: names.map((at) => `shared-${at}.example`) };
 }
 
-/** The id of the account that a client makes with its first key. */
+/** The id of the account that a client creates with its first key. */
 function firstAccountOf(client: number): string {
   const { primitives, newKey } = cheapCrypto();
   return accountIdFor(primitives, newKey(clientKey(client, 0)).thumbprint);

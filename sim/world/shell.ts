@@ -153,7 +153,7 @@ export class Process {
       validate: (request, done) => {
         env.internet().validate(index, request, (result) => this.#later(0, () => done(result)));
       },
-      // The internet is asked even if there is no CAA question, so any issuance can stall or fail.
+      // The internet is consulted even without a CAA check, so any issuance can stall or fail.
       checkCaa: ({ request }, done) => {
         env.internet().permit(index, request.order, (refusal) => {
           this.whenAwake(() => done(refusal ?? { ok: true }));

@@ -1,6 +1,6 @@
-// What actors and checkers may see and do in a world. Checkers get the view, actors the whole.
-// Invariant: the only ways to make something happen are these; all of them are deterministic.
-// Never here: how the world does it (sim/run.ts and the files it composes).
+// The simulation's interfaces for checkers (the read-only `WorldView`) and actors (`World`).
+// Invariant: these are the only ways to affect a run, and all are deterministic. The implementation
+// is in sim/run.ts and the files that it composes.
 
 import type { Command, WebRequest } from '../../core/contract/input.ts';
 import type { Policy } from '../../core/contract/policy.ts';
@@ -15,7 +15,7 @@ import type { Decision } from '../plan/plan.ts';
 import type { VoteFile } from './log-key.ts';
 import type { DiskView, Observation, Phase, Reply } from './observation.ts';
 
-/** One machine as it can be seen from outside. */
+/** A read-only view of one machine. */
 export interface NodeView {
   readonly index: number;
   /** The node id it runs under. */
@@ -23,12 +23,11 @@ export interface NodeView {
   /** A process is running (it may be paused). */
   readonly isUp: boolean;
   readonly isPaused: boolean;
-  /** What is durable. */
   readonly disk: DiskView;
-  /** Starts of the process so far. */
+  /** How many processes have started. */
   readonly boot: number;
   readonly policy: Policy;
-  /** The file beside the key of the issuance log, which no restore takes back. */
+  /** The vote file next to the issuance log's key, which a database restore does not rewind. */
   readonly voteFile: Pick<VoteFile, 'read'>;
   /** The node's own clocks. */
   now(): Now;
@@ -40,15 +39,15 @@ export interface WorldView {
   readonly nowUs: number;
   readonly phase: Phase;
   readonly nodes: readonly NodeView[];
-  /** Those that have to keep the promises: neither liars, nor removed, nor still to join. */
+  /** The nodes bound by the invariants: not Byzantine, not removed, and not waiting to join. */
   readonly cluster: readonly NodeView[];
-  /** The hash of the nodes' state digests. */
+  /** The hash function for the nodes' state digests. */
   readonly hash: KeyedHash;
-  /** The last observations, oldest first, for a story. At most some thousands. */
+  /** The latest matching observations, oldest first. Only a few thousand are kept. */
   recent(isWanted: (observation: Observation) => boolean, limit: number): readonly Observation[];
 }
 
-/** A request under way. */
+/** A request in flight. */
 export interface OpenRequest {
   readonly call: number;
   /** The client closes the connection: no reply will come. */
@@ -61,32 +60,32 @@ export interface World extends WorldView {
   readonly baseUrl: string;
   /** The id of a machine that runs with its own disk. */
   nodeName(index: number): string;
-  /** Does something at a moment (a past one counts as now); events of one moment in this order. */
+  /** Runs `action` at a time (now, if it has passed). Ties run in the order scheduled. */
   schedule(atUs: number, action: () => void): Timer;
   /**
    * A client sends a request to a node. The reply may never come: the network loses messages, so a
    * client has a timeout of its own and abandons the call.
    */
   send(client: number, node: number, web: WebRequest, replied: (reply: Reply) => void): OpenRequest;
-  /** An operator says something at a node's admin listener; may get lost like a request. */
+  /** Sends an operator's command to a node's admin listener. It can be lost like a request. */
   command(
     client: number,
     node: number,
     command: Command,
     replied: (reply: Reply) => void,
   ): OpenRequest;
-  /** An operator wants a node to have a new KEM key; as above. */
+  /** Asks a node to rotate its KEM key. It can be lost like a request. */
   rotate(client: number, node: number, replied: (reply: Reply) => void): OpenRequest;
-  /** A node was removed from the cluster: somebody stops its machine for good. */
+  /** Permanently stops the machine of a node that was removed from the cluster. */
   retire(node: number): void;
   isRetired(node: number): boolean;
-  /** Writes a line of an actor into the trace. */
+  /** Writes an actor's line to the trace. */
   note(text: string, about?: { readonly node?: number; readonly client?: number }): void;
-  /** A situation worth reaching has been reached. */
+  /** Records a coverage mark. */
   mark(name: string, node?: number): void;
 }
 
-/** The rest of the world that nodes probe: DNS and web servers. One actor plays it. */
+/** The DNS and web servers that nodes validate against. One actor provides them. */
 export interface Internet {
   /** Calls back once, now or later. `node` is the one that asks. */
   validate(
@@ -95,23 +94,23 @@ export interface Internet {
     answer: (result: ValidationResult) => void,
   ): void;
   /**
-   * Asks the names of an order once more whether the CA may certify them (CAA). Calls back once, now
-   * or later; `refusal` is absent when it may.
+   * Rechecks CAA for the names of an order. Calls back once, now or later; `refusal` is absent if
+   * the CA may issue.
    */
   permit(node: number, order: string, answer: (refusal?: ValidationResult) => void): void;
 }
 
-/** Somebody who acts: clients, operators, the internet. */
+/** A source of workload: clients, operators or the internet. */
 export interface Actor {
   readonly name: string;
   /** The kinds of decisions this actor carries out. */
   readonly performs: readonly Decision['kind'][];
   perform(decision: Decision): void;
-  /** The faults are over: nothing may fail from here on but for what happened before. */
+  /** Faults have stopped: from now on, only earlier faults may cause failures. */
   heal(): void;
-  /** What this actor still waits for, or undefined when all it began has ended. */
+  /** What this actor is still waiting for; undefined once all its work has finished. */
   unfinished(): string | undefined;
-  /** The one actor that answers probes. */
+  /** Set on the one actor that answers validations. */
   readonly internet?: Internet;
 }
 
