@@ -1,7 +1,6 @@
-// The issuance policy of runs with `rules`: which names an account may order, and the hourly limits
-// on orders, accounts and emails.
-// Invariant: once the limits are lifted, every client can get its last certificate. The correct
-// errors are defined in sim/check/model-rules.ts.
+// The issuance policy of runs with `rules`: allowed names, and hourly limits on orders, accounts
+// and emails. The correct errors are defined in sim/check/model-rules.ts.
+// Invariant: once the limits are lifted, every client can get its last certificate.
 
 import { accountIdFor } from '../../core/acme/account.ts';
 import type { Policy } from '../../core/contract/policy.ts';
