@@ -1,7 +1,7 @@
-// CMS AuthEnvelopedData (RFC 5083) for one recipient with a KEM key: KEMRecipientInfo (RFC 9629),
-// content in AES-GCM (RFC 5084), no attributes.
-// Invariant: what opens is, byte for byte, what `build` makes of its parts: there is one encoding
-// of a message and every other is refused. Never here: who sent it.
+// CMS AuthEnvelopedData (RFC 5083) for a single recipient with a KEM key: KEMRecipientInfo (RFC
+// 9629), AES-GCM content (RFC 5084), no attributes. It does not authenticate the sender. A message
+// has exactly one valid encoding: it is accepted only if `build` reproduces it byte for byte from
+// its parts.
 
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import { equalBytes } from '../../core/lib/bytes.ts';
@@ -71,7 +71,7 @@ export function envelop(suite: KemSuite, to: KemRecipient, content: Uint8Array):
   });
 }
 
-/** The content, with whichever of the keys it was made for. Throws when there is none. */
+/** Decrypts with the key that the envelope names. Throws if that key is not in `keys`. */
 export function openEnvelope(
   suite: KemSuite,
   keys: readonly KemPrivateKey[],
@@ -95,7 +95,7 @@ export function openEnvelope(
   return content;
 }
 
-/** CMSORIforKEMOtherInfo (RFC 9629 §5): what the KDF is told beside the secret. */
+/** CMSORIforKEMOtherInfo (RFC 9629 §5): the KDF's `info` input. */
 export function kemOtherInfo(suite: KemSuite): Uint8Array {
   return sequence(sequence(objectIdentifier(suite.wrapOid)), integer(suite.keyBytes));
 }
@@ -130,7 +130,7 @@ function build(suite: KemSuite, parts: Parts): Uint8Array {
   );
 }
 
-/** Takes the parts out; everything that is not a part is compared by building anew. */
+/** Extracts the variable parts. The caller checks the rest by re-encoding and comparing. */
 function read(der: Uint8Array): Parts {
   const outer = inside(readDer(der, TAG.sequence, 'the envelope').content);
   outer.any('version');

@@ -1,8 +1,7 @@
-// Deterministic CBOR (RFC 8949 §4.2) for JSON data: the inside of every message between nodes.
-// Integers of at most 53 bits, text, arrays, maps with text keys, null, booleans, and binary64 for
-// the other numbers; everything has definite length and its shortest head.
-// Invariant: one value has one encoding, and the decoder takes no other: encode(decode(b)) is b.
-// Never here: tags, byte strings (binary content is base64 text), what the data means.
+// Deterministic CBOR (RFC 8949 §4.2) for JSON data, used for the headers of sealed messages.
+// Supports integers of up to 53 bits, binary64 for other numbers, text, arrays, maps with text
+// keys, null and booleans; no tags or byte strings. Lengths are definite and heads are minimal.
+// Each value has one encoding and the decoder rejects all others, so encode(decode(b)) equals b.
 
 import { fromUtf8, toUtf8 } from '../../core/lib/bytes.ts';
 import type { Json } from '../../core/lib/json.ts';
@@ -10,13 +9,13 @@ import type { Json } from '../../core/lib/json.ts';
 /** Bounds on what a peer may send. */
 export interface DecodeBounds {
   readonly bytes: number;
-  /** Values inside values. */
+  /** Maximum nesting depth. */
   readonly depth: number;
-  /** Values altogether: a few bytes can stand for many objects. */
+  /** Maximum total number of values, since a few bytes can expand to many objects. */
   readonly values: number;
 }
 
-/** What the decoder's own recursion bears, whatever the bounds say. */
+/** Protects the recursive decoder's stack, regardless of the caller's bounds. */
 const MAX_DEPTH = 256;
 
 const UNSIGNED = 0;
@@ -30,16 +29,14 @@ const NULL = 0xf6;
 const FLOAT64 = 0xfb;
 const TWO_32 = 2 ** 32;
 
-/** The encoding of a value. Strings must be well-formed, numbers finite. */
+/** Strings must be well-formed and numbers finite. */
 export function encode(json: Json): Uint8Array {
   const writer = new Writer();
   writer.value(json);
   return writer.bytes();
 }
 
-/**
- * The value of an encoding, or undefined when it is not the one encoding of any value in bounds.
- */
+/** Returns undefined if the encoding is invalid, non-canonical or out of bounds. */
 export function decode(bytes: Uint8Array, bounds: DecodeBounds): Json | undefined {
   if (bytes.length > bounds.bytes) return undefined;
   const reader = new Reader(bytes, bounds.values);
@@ -52,7 +49,7 @@ export function decode(bytes: Uint8Array, bounds: DecodeBounds): Json | undefine
   }
 }
 
-/** Thrown by the reader, never out of this file. */
+/** Thrown by the reader and caught in `decode`. */
 class Refusal extends Error {}
 
 class Writer {
@@ -107,7 +104,7 @@ class Writer {
     this.#append(bytes);
   }
 
-  /** Most text is ASCII, and written without a detour. */
+  /** Fast path for ASCII, the common case. Returns false for other text. */
   #ascii(text: string): boolean {
     for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 0x7f) return false;
     this.#head(TEXT, text.length);
@@ -224,7 +221,7 @@ class Reader {
     return Object.fromEntries(entries);
   }
 
-  /** Refuses a container that cannot fit in what is left, before anything is made for it. */
+  /** Rejects a container that cannot fit in the remaining input, before allocating for it. */
   #expect(values: number, depth: number): void {
     const isTooMuch = values > this.#bytes.length - this.#at || values > this.#valuesLeft;
     if (isTooMuch || depth <= 0) throw new Refusal();
@@ -246,7 +243,7 @@ class Reader {
     return number;
   }
 
-  /** Only what an integer cannot say; no infinities, no NaN, no minus zero. */
+  /** Rejects safe integers (which have their own encoding), infinities, NaN and minus zero. */
   #float(): number {
     this.#need(8);
     const number = this.#view.getFloat64(this.#at);
@@ -278,7 +275,7 @@ class Reader {
   }
 }
 
-/** Text keys in the order of their encodings: the shorter first, then byte by byte. */
+/** Orders text keys by their encodings: shorter first, then bytewise. */
 function compareKeys(a: Uint8Array, b: Uint8Array): number {
   if (a.length !== b.length) return a.length - b.length;
   for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return a[i]! - b[i]!;

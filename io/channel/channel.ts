@@ -1,7 +1,7 @@
-// What nodes say to each other, as the HTTP side sees it: bodies in, meaning out, and the reverse.
-// `openChannel` in open-channel.ts makes one.
-// Invariant: what an `open…` or `conclude…` method returns is authentic, meant for us, fresh, said
-// once, and, if it answers, answers just that request; everything else is a ChannelRefusal.
+// The interface that the HTTP layer uses to seal and open peer messages (see open-channel.ts).
+// Anything that an `open…` or `conclude…` method returns is authentic, addressed to this node,
+// fresh and not replayed, and a response is bound to its request. Everything else results in a
+// ChannelRefusal.
 
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { Json } from '../../core/lib/json.ts';
@@ -10,26 +10,26 @@ import type { Content } from './content.ts';
 import type { RefusalName } from './refusal.ts';
 
 export const NODE_ID_HEADER = 'X-Akamu-Node-Id';
-/** Stands, with `Channel.boot`, on every response of the gossip paths, refusals included. */
+/** Carries `Channel.boot` on every response on the gossip paths, including errors. */
 export const BOOT_HEADER = 'X-Akamu-Boot';
-/** Of sealed messages and of their answers. */
+/** Media type of sealed requests and responses. */
 export const SEALED_TYPE = 'application/pkcs7-mime';
-/** Of calls over the fast channel and of their answers. */
+/** Media type of fast-channel requests and responses. */
 export const FAST_TYPE = 'application/octet-stream';
-/** Of introductions and of their answers. */
+/** Media type of handshake requests and responses. */
 export const INTRODUCTION_TYPE = 'application/json';
 
-/** Largest body of a fast call and of its answer. */
+/** Maximum body size of a fast-channel request or response. */
 export const FAST_BYTES: number = 2 * 1024 * 1024;
 
 export interface ChannelLimits {
-  /** How far ahead of our clock a message's issue time may be, ms. */
+  /** How far a message's issue time may be ahead of our clock. */
   readonly skewToleranceMs: number;
-  /** How far behind our clock it may be, ms; the tolerance when that is less. */
+  /** How far it may be behind our clock; capped by `skewToleranceMs`. */
   readonly maxAgeMs: number;
-  /** Largest body, bytes. The HTTP side bounds bodies by it as well. */
+  /** Maximum body size. The HTTP layer enforces it too. */
   readonly sealedBytes: number;
-  /** Largest content, bytes, after it was decompressed. */
+  /** Maximum content size after decompression. */
   readonly inflatedBytes: number;
 }
 
@@ -37,24 +37,24 @@ export interface ChannelOptions {
   readonly keys: NodeKeys;
   /** 32 bytes, the same on every node of the cluster: `deriveSecret(CLUSTER_SECRET_LABEL)`. */
   readonly clusterSecret: Uint8Array;
-  /** Names this start, unpredictably: 16 random bytes, base64url. Drawn here when left out. */
+  /** Unpredictable id of this process start: 16 bytes, base64url. Random by default. */
   readonly boot?: string;
   /** Wall clock, Unix ms. */
   readonly nowMs: () => number;
   readonly limits: ChannelLimits;
-  /** Called once if the channel's thread ends by itself: it is of no use any more. */
+  /** Called once if the worker thread exits unexpectedly, which leaves the channel unusable. */
   readonly died?: (error: Error) => void;
-  /** Somebody has shown a later descriptor of this node: its database is older than that. */
+  /** A peer presented a newer descriptor of this node, so the local database is out of date. */
   readonly outdated?: (later: NodeDescriptor) => void;
 }
 
-/** A question on its way. Keep it until the answer is there; it is good for one answer. */
+/** An outgoing request. Pass it back to open the response, at most once. */
 export interface Sent {
   readonly peer: string;
   readonly body: Uint8Array;
 }
 
-/** A question of a peer. Hand it back to answer it, once. */
+/** A peer's sync request. Pass it back to seal the response, at most once. */
 export interface Asked {
   /** Node id of the sender. */
   readonly from: string;
@@ -62,13 +62,13 @@ export interface Asked {
   readonly push: Json | null;
 }
 
-/** What is said over the fast channel. */
+/** A request on the fast channel. */
 export type FastCall =
-  /** A wish to have nonces spent. */
+  /** Asks the peer to redeem nonces. */
   | { readonly kind: 'redeem'; readonly nonces: readonly string[]; readonly ask: Json }
-  /** A question about the issuance log: see the effect `poll`. */
+  /** A request about the issuance log: see the `poll` effect. */
   | { readonly kind: 'poll'; readonly question: Json }
-  /** A client's request for the called node to answer: see the effect `relay`. */
+  /** A forwarded client request: see the `relay` effect. */
   | {
       readonly kind: 'relay';
       readonly target: string;
@@ -76,16 +76,16 @@ export type FastCall =
       readonly body: string;
       readonly client?: string;
     }
-  /** An exchange of records between two sealed ones. */
+  /** A sync request, used between sealed syncs. */
   | { readonly kind: 'sync'; readonly ask: Json; readonly push: Json | null };
 
-/** A fast call of a peer. Hand it back to answer it, once. */
+/** A peer's fast-channel request. Pass it back to seal the response, at most once. */
 export interface FastAsked {
   readonly from: string;
   readonly call: FastCall;
 }
 
-/** A member whose descriptor is not genuine, and in words why. */
+/** A member whose descriptor failed verification, and the reason. */
 export interface Forged {
   readonly node: string;
   readonly fault: string;
@@ -94,26 +94,26 @@ export interface Forged {
 export interface ChannelStats {
   readonly sealed: number;
   readonly opened: number;
-  /** Bytes of bodies made and of bodies taken. */
+  /** Total size of the bodies sealed and opened. */
   readonly bytesOut: number;
   readonly bytesIn: number;
-  /** Per reason, what was refused; also what was not sent. */
+  /** Rejected messages by reason, including outgoing ones that could not be sent. */
   readonly refused: { readonly [name in RefusalName]: number };
 }
 
-/** Methods throw, or reject with, a ChannelRefusal. A body is read while the call lasts. */
+/** Methods throw or reject with a ChannelRefusal. Leave a body unchanged until the call ends. */
 export interface Channel {
-  /** Own node id: for NODE_ID_HEADER on requests and on answers. */
+  /** This node's id, sent as NODE_ID_HEADER on requests and responses. */
   readonly node: string;
-  /** Names this start of the node, unpredictably: for BOOT_HEADER on every response. */
+  /** Unpredictable id of this process start, sent as BOOT_HEADER on every response. */
   readonly boot: string;
-  /** As it introduces itself; another one after `renew`. */
+  /** The descriptor sent in handshakes. `renew` replaces it. */
   readonly descriptor: NodeDescriptor;
 
   /**
-   * From now on exactly these are talked to. Removed ids are refused, members or not; of `farewells`,
-   * members that were removed, answers are taken and nothing else. Descriptors come from anybody, so
-   * those that their own key does not vouch for are left out, and returned.
+   * Replaces the member list. Removed ids are rejected even if listed as members, except that
+   * responses from `farewells` (members due a removal notice) are still accepted. Descriptors are
+   * untrusted: those not signed by their own key are skipped and returned.
    */
   members(
     members: readonly NodeDescriptor[],
@@ -121,57 +121,57 @@ export interface Channel {
     farewells?: readonly string[],
   ): readonly Forged[];
 
-  /** A body for POST …/admin/gossip/sync. Refuses with `no-kem-key`. */
+  /** Builds the body for POST …/admin/gossip/sync. Fails with `no-kem-key`. */
   sealAsk(peer: string, ask: Json, push: Json | null): Promise<Sent>;
-  /** `header` is NODE_ID_HEADER as it came, undefined when it was missing. */
+  /** `header` is the request's NODE_ID_HEADER, or undefined if it was missing. */
   openAsk(header: string | undefined, body: Uint8Array): Promise<Asked>;
   sealAnswer(asked: Asked, page: Json): Promise<Uint8Array>;
-  /** `header` is that of the response. The page of the peer that was asked. */
+  /** Returns the peer's delta. `header` is the response's NODE_ID_HEADER. */
   openAnswer(sent: Sent, header: string | undefined, body: Uint8Array): Promise<Json>;
   /**
-   * Notes the BOOT_HEADER of a refusal with status 409 (of `boot`) or 428 (of `no-fast-key`). True
-   * when it is news: then sealing the same anew and sending that, once, is worth while.
+   * Records the BOOT_HEADER of a 409 (`boot`) or 428 (`no-fast-key`) response. Returns true if the
+   * boot id is new, in which case the request is worth resealing and retrying once.
    */
   heardBoot(peer: string, boot: string | undefined): boolean;
 
   /**
-   * A body for POST …/admin/gossip/fast. Refuses with `no-fast-key` when no sealed message of the
-   * peer's present start has come in yet, and with `size`: then an exchange has to be sealed.
+   * Builds the body for POST …/admin/gossip/fast. Fails with `size`, or with `no-fast-key` if no
+   * sealed message has arrived since the peer started. The caller then needs a sealed sync.
    */
   sealFast(peer: string, call: FastCall): Promise<Sent>;
   openFast(header: string | undefined, body: Uint8Array): Promise<FastAsked>;
   sealFastAnswer(asked: FastAsked, answer: Content): Promise<Uint8Array>;
   openFastAnswer(sent: Sent, header: string | undefined, body: Uint8Array): Promise<Content>;
 
-  /** A body for POST …/admin/gossip/identity at this URL. */
+  /** Starts a handshake: builds the body for POST …/admin/gossip/identity at `url`. */
   introduce(url: string): Introduction;
-  /** At the called side. */
+  /** Verifies a handshake request and builds the response. */
   answerIntroduction(body: Uint8Array): AnsweredIntroduction;
-  /** Back at the caller: who answered. */
+  /** Verifies a handshake response and returns the responder's descriptor. */
   concludeIntroduction(introduction: Introduction, body: Uint8Array): NodeDescriptor;
 
   /**
-   * The same node goes by these keys from now on. They must be durable: others hear of them. What is
-   * sealed to the KEM key before opens as well, and whatever is under way ends as it would have.
+   * Rotates this node's keys. They must already be durable, because peers will learn them. Messages
+   * sealed to the previous KEM key still open, and requests in flight are unaffected.
    */
   renew(keys: NodeKeys): Promise<void>;
 
   stats(): ChannelStats;
-  /** Ends the thread. What is under way, and what comes later, rejects with an Error. */
+  /** Stops the worker thread. Pending and later calls reject with an Error. */
   close(): Promise<void>;
 }
 
-/** An introduction of somebody else. */
+/** The result of handling a peer's handshake request. */
 export interface AnsweredIntroduction {
-  /** Who calls. */
+  /** The caller's descriptor. */
   readonly descriptor: NodeDescriptor;
-  /** He has said something later, which the answer shows him: this is not to be heeded. */
+  /** Ignore `descriptor`: we know a newer one, which the response shows to the caller. */
   readonly isOutdated: boolean;
-  /** The answer. */
+  /** The response body. */
   readonly body: Uint8Array;
 }
 
-/** An introduction on its way; good for one answer. */
+/** An outgoing handshake. It accepts one response. */
 export interface Introduction {
   readonly body: Uint8Array;
 }

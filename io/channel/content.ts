@@ -1,26 +1,23 @@
-// What is inside a message: JSON text in UTF-8, compressed when that is worth while. One byte tells
-// the form, four the length of the text; then the text, or what Brotli made of it. A third form has
-// bytes beside the JSON, which would only grow in it: the four tell the length of all that follows,
-// which is the length of the text (4), the text, and the bytes.
-// Measured on 1,000 records of real issuances, a record: JSON through Brotli 2 takes 3 µs there and
-// 2 µs back and 176 bytes; deterministic CBOR through Brotli 4 took 14 µs there, 15 µs back, and
-// 175 bytes. The engine reads JSON natively, CBOR it does not; and the form is not what makes a
-// message the one that was sent: its head is CBOR, all of it is sealed, and whoever reads the
-// content checks it down to the last field.
-// Invariant: the length is known, and bounded, before anything is decompressed, and the depth before
-// anything is read.
+// The content of a peer message: UTF-8 JSON, compressed when that pays off. The layout is a format
+// byte, the text length (4 bytes), then the plain or Brotli-compressed text. A third format carries
+// raw bytes next to the JSON, to avoid inflating them: format byte, length of the rest (4), text
+// length (4), text, bytes.
+// Why JSON: over 1,000 records from real issuances, JSON with Brotli 2 took 3 µs to encode, 2 µs to
+// decode and 176 bytes per record; deterministic CBOR with Brotli 4 took 14 µs, 15 µs and 175
+// bytes. V8 parses JSON natively. Integrity does not need a canonical form, because the whole
+// message is sealed and the receiver validates every field.
+// The length is checked before decompression, and the nesting depth before parsing.
 
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import type { Json } from '../../core/lib/json.ts';
 import { isJsonObject, type JsonObject } from '../../core/lib/json.ts';
 import { refuse } from './refusal.ts';
 
-/** JSON as text. */
 export type JsonText = string;
 
 export interface Content {
   readonly json: Json;
-  /** Beside it. */
+  /** Raw bytes sent next to the JSON. */
   readonly bytes?: Uint8Array;
 }
 
@@ -29,10 +26,10 @@ const BROTLI = 1;
 const BESIDE = 2;
 const HEAD_BYTES = 5;
 const TEXT_AT = HEAD_BYTES + 4;
-/** Below this, compressing saves no packet. */
+/** Below this size, compression does not save a packet. */
 const COMPRESS_FROM = 1_024;
 const QUALITY = 2;
-/** Nesting: a page around a record around a field, which has a bound of its own. */
+/** Allows for a delta that contains a record that contains a field, which has its own limit. */
 const MAX_DEPTH = 40;
 const UTF_8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
@@ -42,7 +39,7 @@ export function packText(json: JsonText): Uint8Array {
   return packed(BROTLI, text.length, compress(text));
 }
 
-/** Uncompressed: where a client waits, a few packets cost less than making fewer of them. */
+/** Skips compression: when a client is waiting, a few extra packets are cheaper. */
 export function packPlain(json: JsonText): Uint8Array {
   const text = Buffer.from(json);
   return packed(PLAIN, text.length, text);
@@ -67,23 +64,23 @@ function packed(form: number, bytes: number, body: Uint8Array): Uint8Array {
   return whole;
 }
 
-/** Length of what `unpackText` would make, bytes. Refuses with `decoding`. */
+/** The declared size of the unpacked content. Fails with `decoding`. */
 export function unpackedBytes(packed: Uint8Array): number {
   if (packed.length < HEAD_BYTES) refuse('decoding', 'the content is truncated');
   return wordAt(packed, 1);
 }
 
-/** Four bytes as a number, most significant first. */
+/** Reads a big-endian 32-bit unsigned integer. */
 export function wordAt(bytes: Uint8Array, at: number): number {
   return bytes[at]! * 2 ** 24 + ((bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!);
 }
 
-/** Whether there are bytes beside the JSON: then `unpackBeside` reads it, else `unpack`. */
+/** Whether the content carries raw bytes. If so, use `unpackBeside` instead of `unpack`. */
 export function isBeside(packed: Uint8Array): boolean {
   return packed[0] === BESIDE;
 }
 
-/** Refuses with `decoding`. */
+/** Fails with `decoding`. */
 export function unpackBeside(packed: Uint8Array): Content {
   const isWhole = packed.length >= TEXT_AT && unpackedBytes(packed) === packed.length - HEAD_BYTES;
   if (!isWhole) refuse('decoding', 'the content has the wrong length');
@@ -95,12 +92,12 @@ export function unpackBeside(packed: Uint8Array): Content {
   };
 }
 
-/** The JSON inside. Refuses with `size` above `maxBytes`, else with `decoding`. */
+/** Fails with `size` if the content exceeds `maxBytes`, or with `decoding` if it is malformed. */
 export function unpack(packed: Uint8Array, maxBytes: number): Json {
   return parseContent(unpackText(packed, maxBytes));
 }
 
-/** The text inside, which need not be JSON yet: for `parseContent`. Refuses as `unpack` does. */
+/** Like `unpack`, but leaves the text for `parseContent` to parse. */
 export function unpackText(packed: Uint8Array, maxBytes: number): JsonText {
   const bytes = unpackedBytes(packed);
   if (bytes > maxBytes) refuse('size', `${bytes} bytes exceeds the limit of ${maxBytes}`);
@@ -114,7 +111,7 @@ function textOf(bytes: Uint8Array): JsonText {
   return decodeText(bytes);
 }
 
-/** Refuses with `decoding` what is not UTF-8. */
+/** Fails with `decoding` on invalid UTF-8. */
 export function decodeText(bytes: Uint8Array): string {
   try {
     return UTF_8.decode(bytes);
@@ -123,7 +120,7 @@ export function decodeText(bytes: Uint8Array): string {
   }
 }
 
-/** Refuses with `decoding`. */
+/** Fails with `decoding`. */
 export function parseContent(text: JsonText): Json {
   try {
     return JSON.parse(text) as Json;
@@ -141,7 +138,7 @@ function compress(text: Uint8Array): Uint8Array {
   });
 }
 
-/** Undefined when it is not just this many bytes: a bomb stops at the length it has declared. */
+/** Returns undefined on failure. A decompression bomb is stopped at its declared length. */
 function inflate(form: number, body: Uint8Array, bytes: number): Uint8Array | undefined {
   if (form === PLAIN) return body;
   if (form !== BROTLI || bytes === 0) return undefined;
@@ -152,7 +149,7 @@ function inflate(form: number, body: Uint8Array, bytes: number): Uint8Array | un
   }
 }
 
-/** Whether arrays and objects are nested within the bound. Strings are passed over. */
+/** Whether arrays and objects nest no deeper than MAX_DEPTH. Skips over strings. */
 function isShallow(text: Uint8Array): boolean {
   let depth = 0;
   for (let at = 0; at < text.length; at++) {
@@ -165,14 +162,14 @@ function isShallow(text: Uint8Array): boolean {
   return true;
 }
 
-/** Where a string that begins at `start` ends. Most of a text is strings. */
+/** Finds the closing quote of the string at `start`. Strings make up most of the text. */
 function endOfString(text: Uint8Array, start: number): number {
   let at = start + 1;
   while (at < text.length && text[at] !== 0x22) at += text[at] === 0x5c ? 2 : 1;
   return at;
 }
 
-/** Exactly these members. Refuses with `decoding`. */
+/** Requires an object with exactly these members. Fails with `decoding`. */
 export function membersOf(json: Json, names: readonly string[]): JsonObject {
   const isRight =
     isJsonObject(json) &&

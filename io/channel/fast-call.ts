@@ -1,7 +1,6 @@
-// What is said over the fast channel, as content of messages: calls, and what comes of a request that
-// was handed on. Requests and their answers stand beside the JSON, byte for byte.
-// Invariant: what is read here is right down to the last member, and of an answer's headers only those
-// are taken that a node has answers say.
+// Encodes and decodes fast-channel requests and the outcomes of forwarded client requests.
+// Forwarded bodies travel as raw bytes next to the JSON. Decoding validates every member, and keeps
+// only those response headers that a node would set itself.
 
 import type { Relayed } from '../../core/contract/effect.ts';
 import type { Unanswered } from '../../core/contract/input.ts';
@@ -12,9 +11,9 @@ import type { FastCall } from './channel.ts';
 import { type Content, decodeText, membersOf } from './content.ts';
 import { refuse } from './refusal.ts';
 
-/** Characters of a request's path and query: more than the public listener takes. */
+/** Maximum length of a request's path and query; more than the public listener accepts. */
 const MAX_TARGET = 4_096;
-/** All that core/web/answer.ts and the handlers behind it have answers to a POST say. */
+/** Every header that core/web/answer.ts and its handlers set on a response to a POST. */
 const HEADERS: ReadonlySet<string> = new Set([
   'Access-Control-Allow-Origin',
   'Access-Control-Expose-Headers',
@@ -32,7 +31,7 @@ const HEADERS: ReadonlySet<string> = new Set([
 ]);
 const MAX_HEADERS = 64;
 const PLAIN = /^[\x20-\x7e]{0,4096}$/;
-/** What the called node can say in place of an answer. */
+/** What the peer can return instead of a response. */
 const UNANSWERED: readonly Json[] = ['not taken', 'yours', 'lost'] satisfies Unanswered[];
 
 export function contentOf(call: FastCall): Content {
@@ -40,7 +39,7 @@ export function contentOf(call: FastCall): Content {
     case 'sync':
       return { json: call };
     case 'redeem':
-      // Versions that had reads travel with nonces want one, or null, for each.
+      // Legacy peers expect one `reads` entry, possibly null, for each nonce.
       return { json: { ...call, reads: call.nonces.map(() => null) } };
     case 'poll':
       return { json: call };
@@ -52,7 +51,7 @@ export function contentOf(call: FastCall): Content {
   }
 }
 
-/** Refuses with `decoding`. */
+/** Fails with `decoding`. */
 export function readFastCall({ json, bytes }: Content): FastCall {
   const kind = isJsonObject(json) ? json['kind'] : undefined;
   if (bytes !== undefined) {
@@ -78,7 +77,7 @@ export function readFastCall({ json, bytes }: Content): FastCall {
   return { kind, nonces, ask: ask! };
 }
 
-/** What came of a request that another node has handed on. */
+/** Encodes the outcome of a request that a peer forwarded to this node. */
 export function outcomeContent(outcome: Relayed | Unanswered): Content {
   if (typeof outcome === 'string') return { json: { unanswered: outcome } };
   const { status, headers, body } = outcome;
@@ -87,7 +86,7 @@ export function outcomeContent(outcome: Relayed | Unanswered): Content {
   return { json, bytes: isText ? Buffer.from(body) : body };
 }
 
-/** Refuses with `decoding`. */
+/** Fails with `decoding`. */
 export function readOutcome({ json, bytes }: Content): Relayed | Unanswered {
   if (bytes === undefined) {
     const { unanswered } = membersOf(json, ['unanswered']);
@@ -106,7 +105,7 @@ function isTarget(json: Json | undefined): json is string {
   return typeof json === 'string' && json.startsWith('/') && json.length <= MAX_TARGET;
 }
 
-/** An address, or a network. */
+/** Accepts an IP address, a network, or no value. */
 function isClient(json: Json | undefined): json is string | undefined {
   return json === undefined || (typeof json === 'string' && parseNetwork(json) !== undefined);
 }

@@ -1,12 +1,11 @@
-// The cheap channel for what is short and hurries: AES-256-GCM under a key that the called node has
-// handed to the caller inside a sealed message.
-// A request is: version, id of the key (4), boot of the caller (16), boot of the called (16), number
-// (8), issue time (8, Unix ms), ciphertext, tag (16). An answer is ciphertext and tag. Keys are
-// derived for one pair of boots and one direction; the nonce is the number of the request, in the
-// answer too, which is made once.
-// Invariant: no nonce is used twice under one key: a boot of the caller counts up, and a boot is a
-// part of the key. Keys live as long as the memory that catches replays, and hardly longer than the
-// KEM key under which they were handed over is known to be the caller's.
+// The fast channel for short, latency-sensitive calls: AES-256-GCM under a session key that the
+// callee gave the caller in a sealed message.
+// Request: version, key id (4), caller's boot id (16), callee's boot id (16), sequence number (8),
+// issue time (8, Unix ms), ciphertext, tag (16). Response: ciphertext, tag.
+// Keys are derived per pair of boot ids and per direction. The nonce is the request's sequence
+// number, also for its single response. Nonces never repeat under a key, because numbers only
+// increase within a boot. A key lives no longer than the in-memory replay window, and expires soon
+// after the caller replaces the KEM key that delivered it.
 
 import {
   createCipheriv,
@@ -30,12 +29,12 @@ const ISSUED_AT = NUMBER_AT + 8;
 const HEAD_BYTES = ISSUED_AT + 8;
 const TAG_BYTES = 16;
 const KEY_BYTES = 32;
-/** Of one peer: it may have got other KEM keys faster than it was heard. */
+/** Keys kept per peer, which may rotate its KEM key several times between calls. */
 const MAX_KEYS = 8;
-/** For so long after a peer's KEM key was replaced its calls may come under the key before. */
+/** How long a peer's old session key stays valid after it rotates its KEM key. */
 const FORMER_KEY_MS = 60_000;
 
-/** What a peer has said of itself in a sealed message. */
+/** The session parameters that a peer sent in a sealed message. */
 export interface Handed {
   readonly boot: string;
   readonly issueMs: number;
@@ -43,29 +42,29 @@ export interface Handed {
   readonly fastKey: string;
 }
 
-/** A request, of ours or of a peer, for which one answer is due. */
+/** An incoming or outgoing request that awaits its single response. */
 export interface Pending {
   readonly peer: string;
   readonly key: KeyObject;
   readonly number: number;
-  /** The tag of the request, to which the answer is bound as well. */
+  /** The request's tag, which binds the response to it. */
   readonly tag: Uint8Array;
 }
 
 interface Keys {
-  /** What all requests under them begin with: version, id and boots. */
+  /** The prefix of every request under these keys: version, key id and boot ids. */
   readonly prefix: Buffer;
   readonly request: KeyObject;
   readonly answer: KeyObject;
-  /** From then on calls under them are refused, Unix ms. */
+  /** When these keys expire, Unix ms. */
   readonly untilMs: number;
 }
 
 interface Peer {
   readonly handed: Handed;
-  /** For what we ask of it; undefined when its boot is known to be over. */
+  /** For our requests to the peer. Undefined once it appears to have restarted. */
   asking: Keys | undefined;
-  /** For what it asks of us, latest first: those before go when it calls under a later one. */
+  /** For the peer's requests, newest first. Using a key discards the older ones. */
   answering: readonly Keys[];
 }
 
@@ -75,9 +74,9 @@ export class FastChannel {
   readonly #limits: FreshnessLimits;
   readonly #secret = new Uint8Array(randomBytes(KEY_BYTES));
   readonly #peers = new Map<string, Peer>();
-  /** To which the key of each peer is sealed. */
+  /** Each peer's KEM key, under which its session key is delivered. */
   #kemKeys: ReadonlyMap<string, string> = new Map();
-  /** Per peer, over all its boots, so that numbers go on when a boot is heard of late. */
+  /** Last sequence number per peer. Never reset, since boot ids can arrive out of order. */
   readonly #sent = new Map<string, number>();
   readonly #replays = new ReplayGuard();
 
@@ -88,14 +87,14 @@ export class FastChannel {
     this.#limits = limits;
   }
 
-  /** The key this peer is handed for what it asks of us, base64url. */
+  /** The session key that `peer` uses to call this node, base64url. */
   keyFor(peer: string): string {
     const info = `akamu fast key v1 ${this.#node} ${peer}`;
     const salt = this.#kemKeys.get(peer) ?? '';
     return toBase64Url(new Uint8Array(hkdfSync('sha256', this.#secret, salt, info, KEY_BYTES)));
   }
 
-  /** Notes what a sealed message has brought. */
+  /** Records the session parameters from a sealed message. */
   hear(peer: string, handed: Handed): void {
     const known = this.#peers.get(peer);
     const isSame = known?.handed.boot === handed.boot && known.handed.fastKey === handed.fastKey;
@@ -106,18 +105,18 @@ export class FastChannel {
     this.#peers.set(peer, { handed, asking, answering });
   }
 
-  /** The boot the peer was last heard from in a sealed message. */
+  /** The boot id in the peer's latest sealed message. */
   bootOf(peer: string): string | undefined {
     return this.#peers.get(peer)?.handed.boot;
   }
 
-  /** The peer seems to have started anew, so that it knows its key no more. */
+  /** Drops our key for a peer that appears to have restarted and so has lost it. */
   doubt(peer: string): void {
     const known = this.#peers.get(peer);
     if (known !== undefined) known.asking = undefined;
   }
 
-  /** These are the peers. Who has another KEM key than before is handed another key. */
+  /** Updates the member list. A peer whose KEM key changed gets a new session key. */
   members(members: Iterable<NodeDescriptor>, removed: readonly string[], nowMs: number): void {
     const kemKeys = new Map([...members].map(({ node, kem }) => [node, kem]));
     const renewed = [...this.#peers].filter(([peer]) => {
@@ -141,7 +140,7 @@ export class FastChannel {
     return this.#peers.get(peer)?.asking !== undefined;
   }
 
-  /** Refuses with `no-fast-key`. */
+  /** Fails with `no-fast-key`. */
   seal(
     peer: string,
     content: Uint8Array,
@@ -157,7 +156,7 @@ export class FastChannel {
     return { body: Buffer.concat([head, ciphertext, tag]), due };
   }
 
-  /** Refuses with `no-fast-key`, `decryption`, `freshness` or `replay`. */
+  /** Fails with `no-fast-key`, `decryption`, `freshness` or `replay`. */
   open(
     peer: string,
     body: Uint8Array,
@@ -194,12 +193,12 @@ export class FastChannel {
   }
 }
 
-/** The answer to a request; to be made once. */
+/** Call at most once per request, or the nonce would be reused. */
 export function sealFastAnswer(due: Pending, content: Uint8Array): Uint8Array {
   return Buffer.concat(encrypt(due.key, due.number, due.tag, content));
 }
 
-/** Refuses with `decryption`, whatever is wrong. */
+/** Fails with `decryption` on any error. */
 export function openFastAnswer(due: Pending, body: Uint8Array): Uint8Array {
   return decrypt(due.key, due.number, due.tag, body);
 }
@@ -224,7 +223,7 @@ function keysOf(handedKey: string, caller: Party, called: Party): Keys {
   };
 }
 
-/** Out of Node's pool, like all bytes here: memory of their own costs more than to encrypt them. */
+/** Uses Node's buffer pool, like the rest of this file: allocating costs more than encrypting. */
 function headOf({ prefix }: Keys, number: number, issueMs: number): Uint8Array {
   const head = Buffer.allocUnsafe(HEAD_BYTES);
   head.set(prefix);

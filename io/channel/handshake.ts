@@ -1,13 +1,11 @@
-// Introductions: two nodes exchange descriptors in one round trip, each authenticated by HMAC-SHA-256
-// under the key that only holders of the CA's key can derive.
-// The answer is bound to the caller's challenge and to the whole request, so it is fresh. The
-// request cannot be: it may be an old one, sent again. That harms nothing, since a descriptor is
-// vouched for by its node's own key and a later one always wins: what can be repeated is only what
-// that node once said itself, and nothing comes of it where something later, or its removal, is
-// known. Each also shows the latest descriptor of the other that it has: a node that was restored
-// from a backup learns so that it once had another key.
-// Invariant: a descriptor that comes out was said by a holder of the CA's key, and its own key
-// vouches for it. Never here: who is a member.
+// The handshake: two nodes exchange descriptors in one round trip, authenticated with HMAC-SHA-256
+// under a key derived from the CA key. Any descriptor returned here was sent by a holder of the CA
+// key and is signed by its own node key. Membership is decided elsewhere.
+// The response is bound to the caller's challenge and the whole request, so it is fresh. A request
+// can be replayed, but harmlessly: it only repeats a descriptor that its node once signed, and a
+// newer descriptor or a removal takes precedence.
+// Each side also sends the newest descriptor it has of the other. That is how a node restored from
+// a backup learns that it has had a newer key.
 
 import { createHmac, randomBytes } from 'node:crypto';
 import { canonical, isJson } from '../../core/crdt/canonical.ts';
@@ -19,7 +17,7 @@ import { readDescriptor } from '../identity/descriptor.ts';
 import { refuse } from './refusal.ts';
 import { bodyHash } from './sealed-messages.ts';
 
-/** Bodies of introductions are no longer than this, bytes; a descriptor takes about 2,400. */
+/** Maximum size of a handshake body. A descriptor takes about 2,400 bytes. */
 export const MAX_INTRODUCTION_BYTES = 8_192;
 
 const DESCRIPTOR_BOUNDS = { size: MAX_INTRODUCTION_BYTES, depth: 2 };
@@ -27,23 +25,23 @@ const VERSION = 2;
 const CHALLENGE_BYTES = 32;
 const MEMBERS = 'challenge,descriptor,known,mac,version';
 
-/** The body of the request. */
+/** Builds the request body. */
 export function requestIntroduction(key: Uint8Array, own: Hello): Uint8Array {
   return bodyOf(key, 'request', own, toBase64Url(randomBytes(CHALLENGE_BYTES)));
 }
 
-/** What the caller says. Refuses with `identity`. */
+/** Verifies and decodes a request. Fails with `identity`. */
 export function readIntroduction(key: Uint8Array, request: Uint8Array): Hello {
   return read(key, 'request', request);
 }
 
-/** The body of the answer to a request that was read. */
+/** Builds the response body for a verified request. */
 export function answerIntroduction(key: Uint8Array, own: Hello, request: Uint8Array): Uint8Array {
   // The hash of the request covers the caller's challenge.
   return bodyOf(key, 'answer', own, bodyHash(request));
 }
 
-/** What was answered. Refuses with `identity`, and with `unbound` what answers another request. */
+/** Verifies a response. Fails with `identity`, or `unbound` if it belongs to another request. */
 export function concludeIntroduction(
   key: Uint8Array,
   request: Uint8Array,
@@ -95,7 +93,7 @@ function genuine(json: Json): NodeDescriptor {
   return 'fault' in found ? refuse('identity', found.fault) : found;
 }
 
-/** One member name cannot be told from another's text: the canonical form is unambiguous. */
+/** The MAC covers canonical JSON, so the boundaries between fields are unambiguous. */
 function macOf(
   key: Uint8Array,
   direction: Direction,
@@ -113,7 +111,7 @@ function parse(body: Uint8Array): { readonly [member: string]: unknown } {
     const json: unknown = JSON.parse(fromUtf8(body) ?? '');
     if (typeof json === 'object' && json !== null) return json as { [member: string]: unknown };
   } catch {
-    // Told below.
+    // Rejected below.
   }
   return refuse('identity', 'it is not JSON');
 }

@@ -1,9 +1,8 @@
-// What a machine asks that is to become a node: the settings that all nodes have in common. It has
-// the CA's key and no keys of its own yet, so nobody hears of it as a node by this.
-// The question is random bytes and their HMAC; the answer is sealed for that question alone, since
-// it may hold keys of accounts and travels over plain HTTP. An old question that is sent again gets
-// an answer that its sender cannot read.
-// Invariant: only holders of the CA's key are answered, and only they can read it.
+// The protocol by which a joining machine fetches the cluster's shared settings. The machine has
+// the CA key but no node keys yet, so the request does not make it a member.
+// The request is a random challenge and its HMAC. The response may contain EAB keys and travel over
+// plain HTTP, so it is encrypted and bound to that request. Only holders of the CA key can create a
+// request or read a response, so replaying a request gains nothing.
 
 import { createHmac, randomBytes } from 'node:crypto';
 import { equalBytes, fromUtf8, toHex, toUtf8 } from '../../core/lib/bytes.ts';
@@ -14,13 +13,13 @@ import { refuse } from './refusal.ts';
 
 const CHALLENGE_BYTES = 32;
 
-/** The body of a question. */
+/** Builds the request body. */
 export function makeEnquiry(clusterSecret: Uint8Array): Uint8Array {
   const challenge = randomBytes(CHALLENGE_BYTES);
   return new Uint8Array(Buffer.concat([challenge, proofOf(clusterSecret, challenge)]));
 }
 
-/** Refuses with `identity` what was made without the CA's key. */
+/** Fails with `identity` unless the request was created with the CA key. */
 export function requireEnquiry(clusterSecret: Uint8Array, enquiry: Uint8Array): void {
   const proof = proofOf(clusterSecret, enquiry.subarray(0, CHALLENGE_BYTES));
   const isProven = equalBytes(enquiry.subarray(CHALLENGE_BYTES), proof);
@@ -36,7 +35,7 @@ export function answerEnquiry(
   return seal(clusterKey(clusterSecret, 'settings'), contextOf(enquiry), text);
 }
 
-/** What was told; refuses with `unbound` an answer to something else, or of somebody else. */
+/** Decrypts the response. Fails with `unbound` if it is for another request or cluster. */
 export function concludeEnquiry(
   clusterSecret: Uint8Array,
   enquiry: Uint8Array,

@@ -1,7 +1,6 @@
-// The channel of a node, put together: who is a member, which boot and key each has told us, what
-// is due to be answered; the sealing itself is done in a thread, the fast channel here.
-// Invariant: each question is answered at most once and each answer taken at most once; every
-// refusal is counted.
+// Implements Channel: tracks members, their boot ids and session keys, and pending requests. Sealed
+// messages are processed in a worker thread, and the fast channel on the main thread. Each request
+// is answered at most once, each response is accepted at most once, and every rejection is counted.
 
 import { randomBytes } from 'node:crypto';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
@@ -50,14 +49,14 @@ import { bodyHash, type Incoming, type MessageKind } from './sealed-messages.ts'
 import { SealingThread } from './sealing-thread.ts';
 
 /**
- * Fast content up to this size, bytes, is packed on the spot; the rest is compressed in the thread.
- * What a busy node writes between two exchanges is less.
+ * Fast-channel content up to this size is packed inline; larger content is compressed in the worker
+ * thread. Even a busy node writes less than this between two syncs.
  */
 const INLINE_BYTES = 65_536;
 const BOOT = /^[A-Za-z0-9_-]{22}$/;
 const BOOT_BYTES = 16;
 
-/** Starts the channel's thread. Throws RangeError for a cluster secret that is none. */
+/** Starts the worker thread. Throws a RangeError if the cluster secret is invalid. */
 export function openChannel(options: ChannelOptions): Channel {
   return new ThreadedChannel(options);
 }
@@ -72,7 +71,7 @@ class ThreadedChannel implements Channel {
   readonly #thread: SealingThread;
   readonly #fast: FastChannel;
   readonly #admission: Admission;
-  /** Boots that peers' refusals have named since the last sealed message; not proven. */
+  /** Unauthenticated boot ids from error responses since each peer's last sealed message. */
   readonly #heardBoots = new Map<string, string>();
   readonly #sentAsks = new WeakSet<Sent>();
   readonly #askedOf = new WeakMap<Asked, { readonly hash: string; readonly boot: string }>();
@@ -125,7 +124,7 @@ class ThreadedChannel implements Channel {
     for (const node of this.#heardBoots.keys()) {
       if (!genuine.has(node)) this.#heardBoots.delete(node);
     }
-    // What is wrong with the thread shows in whatever is sealed or opened next.
+    // A failure of the thread surfaces in the next seal or open.
     this.#thread.run(['members', [...genuine.values()], removed]).catch(() => {});
     return forged;
   }
@@ -253,7 +252,7 @@ class ThreadedChannel implements Channel {
   async renew(keys: NodeKeys): Promise<void> {
     const { descriptor } = keys;
     if (descriptor.node !== this.node) throw new Error('these are the keys of another node');
-    // Nobody hears of a key before the thread can open what is sealed to it.
+    // Publish the new key only once the thread can open messages sealed to it.
     await this.#thread.run(['keys', keys]);
     this.#descriptor = descriptor;
   }
@@ -286,7 +285,7 @@ class ThreadedChannel implements Channel {
   ): Promise<{ readonly content: Json; readonly boot: string }> {
     const task = ['open', { kind, from, inAnswerTo }, body, this.#nowMs()] as const;
     const { content, ...handed } = (await this.#thread.run(task)) as Incoming;
-    // It may have been removed while the thread was at work.
+    // The peer may have been removed while the thread was working.
     if (!this.#admission.members.has(from)) refuse('sender', from);
     this.#fast.hear(from, handed);
     this.#heardBoots.delete(from);

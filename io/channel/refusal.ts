@@ -1,6 +1,5 @@
-// Why a message between nodes is refused: one table of every reason, with the HTTP status a caller
-// gets, the words for the log, and, as its name, the label in metrics.
-// Invariant: every reason has its own name, status and words; nothing of a refused message is used.
+// The reasons for rejecting a peer message. Each has a distinct name (its metric label), HTTP
+// status and log line. No part of a rejected message is used.
 
 export type RefusalName =
   | 'header'
@@ -20,7 +19,7 @@ export type RefusalName =
   | 'no-fast-key'
   | 'busy';
 
-/** In the order in which a message is checked; from `unbound` on they are met elsewhere. */
+/** In the order that a message is checked. Those from `unbound` on arise elsewhere. */
 export const REFUSALS: {
   readonly [name in RefusalName]: { readonly status: number; readonly line: string };
 } = {
@@ -30,31 +29,31 @@ export const REFUSALS: {
   signature: { status: 401, line: 'gossip: message signature does not match its sender' },
   decryption: { status: 422, line: 'gossip: message cannot be decrypted' },
   recipient: { status: 421, line: 'gossip: message is addressed to another node' },
-  /** It names no boot of ours or an earlier one: what a restart has forgotten cannot be replayed. */
+  /** The message lacks our current boot id. This prevents replays across a restart. */
   boot: { status: 409, line: 'gossip: message was sent before this node restarted' },
   freshness: { status: 412, line: 'gossip: message timestamp is out of range; check the clocks' },
   replay: { status: 425, line: 'gossip: duplicate message' },
   size: { status: 413, line: 'gossip: message is too large' },
   decoding: { status: 415, line: 'gossip: message is authentic but malformed' },
-  /** An answer to something else than what was asked. */
+  /** The response does not match the request. */
   unbound: { status: 502, line: 'gossip: response belongs to another request' },
-  /** The introduction or descriptor does not hold the proof that it needs. */
+  /** The handshake or descriptor failed authentication. */
   identity: { status: 404, line: 'gossip: peer handshake failed authentication' },
-  /** The peer is no member (yet), so there is nothing to seal for. */
+  /** The peer is not (yet) a member, so there is no key to encrypt to. */
   'no-kem-key': { status: 503, line: 'gossip: no KEM key for peer, skipping' },
-  /** No sealed message has brought a key for this yet, or its owner has started anew. */
+  /** No sealed message has delivered a session key yet, or its issuer has restarted. */
   'no-fast-key': { status: 428, line: 'gossip: session key is missing or outdated' },
   busy: { status: 429, line: 'gossip: too many concurrent messages' },
 };
 
 export const REFUSAL_NAMES: readonly RefusalName[] = Object.keys(REFUSALS) as RefusalName[];
 
-/** What the asking side logs when an answer is refused, whatever the reason. */
+/** Logged by the caller when it rejects a response for any reason. */
 export const ANSWER_REFUSED = 'gossip: verify_and_open response failed';
-/** What the asking side logs when a peer answers with the status of `sender`. */
+/** Logged by the caller when a peer responds with the status of `sender`. */
 export const SENDER_REJECTED = 'X-Akamu-Node-Id header rejected by peer';
 
-/** A message that is not used, and why. `detail` is for the log, never for the peer. */
+/** A rejected message. `detail` is for the log and is never sent to the peer. */
 export class ChannelRefusal extends Error {
   override readonly name = 'ChannelRefusal';
   readonly refusal: RefusalName;

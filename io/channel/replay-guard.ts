@@ -1,16 +1,14 @@
-// Whether a message is new: which ones of which sender have come in already, and how old one is by
-// the time that its sender has put into it.
-// Messages name the boot of their sender and a number it counts up; per boot a window of numbers is
-// kept (RFC 4303 §3.4.3), and per sender a few boots. When a boot is given up, its latest issue time
-// becomes a floor for boots not seen before.
-// Invariant: no number of a boot is accepted twice, whatever clocks do, in bounded memory. What a
-// restart of ours forgets, nobody can use: messages name our boot as well.
-// Never here: reading clocks.
+// Replay and freshness checks for peer messages. The caller supplies the time.
+// A message carries its sender's boot id and a sequence number. We keep a sliding window of numbers
+// per boot (RFC 4303 §3.4.3) and a few boots per sender. When a boot is evicted, its latest issue
+// time becomes a lower bound for unknown boots. So no number is accepted twice for one boot,
+// regardless of clocks, and memory is bounded. Losing this state in a restart is safe, because
+// messages also carry the recipient's boot id.
 
 import type { ChannelLimits } from './channel.ts';
 import { refuse } from './refusal.ts';
 
-/** Numbers a message may be late by. */
+/** How far a message's number may lag behind the highest one seen. */
 export const WINDOW = 1_024;
 /** Boots remembered per sender. */
 export const BOOTS = 16;
@@ -31,8 +29,8 @@ export class ReplayGuard {
   readonly #senders = new Map<string, Sender>();
 
   /**
-   * True when this is the first message with this number (from 1) of this boot, which is then
-   * noted. `issueMs` orders the boots of one sender, roughly.
+   * Records a message and returns true if its number (starting at 1) is new for this boot.
+   * `issueMs` roughly orders a sender's boots.
    */
   accept(sender: string, bootId: string, number: number, issueMs: number): boolean {
     const known = this.#senders.get(sender);
@@ -47,7 +45,7 @@ export class ReplayGuard {
     return true;
   }
 
-  /** Forgets these. Only for senders that are never listened to again. */
+  /** Safe only for senders whose messages will never be accepted again. */
   forget(removed: Iterable<string>): void {
     for (const sender of removed) this.#senders.delete(sender);
   }
@@ -89,7 +87,7 @@ function mark({ seen }: Boot, number: number, on: boolean): void {
 
 export type FreshnessLimits = Pick<ChannelLimits, 'skewToleranceMs' | 'maxAgeMs'>;
 
-/** Both times: wall clock, Unix ms. Refuses with `freshness`. */
+/** Both times are wall-clock Unix ms. Fails with `freshness`. */
 export function requireFresh(issueMs: number, nowMs: number, limits: FreshnessLimits): void {
   const { skewToleranceMs, maxAgeMs } = limits;
   const ageMs = nowMs - issueMs;

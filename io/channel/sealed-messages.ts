@@ -1,11 +1,10 @@
-// Sealed gossip messages: what is checked, and in which order. In clear stands nothing but CMS;
-// inside is a head (who, to whom, when, the how-manieth, in answer to what) and then the content.
-// Invariant: the checks run in the order of REFUSALS, and nothing of a message is decompressed or
-// decoded before its sender, recipient, age and novelty are proven. The key in the head is never
-// compressed together with content that others choose.
-// A recorded message finds: the same boot of ours, which knows it; or another, which it does not
-// name. So nothing need be kept over a restart, and freshness only bounds how late a message is.
-// Never here: threads (sealing-worker.ts), HTTP, and the meaning of the content.
+// Seals and opens gossip messages. Only the CMS structure is in the clear. Inside are a header
+// (sender, recipient, time, sequence number, hash of the request) and then the content.
+// Checks run in the order of REFUSALS. Content is not decompressed or decoded until the sender,
+// recipient, freshness and replay checks pass. The session key in the header is never compressed
+// together with content that others can influence.
+// A replay either reaches the same boot of this node, which has seen it, or a later boot, which it
+// does not name. So no state need survive a restart, and freshness only limits a message's delay.
 
 import { hash, type KeyObject } from 'node:crypto';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
@@ -36,29 +35,29 @@ import {
 
 export type MessageKind = 'ask' | 'answer';
 
-/** What the sender says about a message; the rest of the head is its own affair. */
+/** The header fields that the caller supplies. `seal` fills in the rest. */
 export interface Outgoing {
   readonly kind: MessageKind;
   readonly to: string;
-  /** The boot of the recipient, as far as we know; empty when we do not. */
+  /** The recipient's last known boot id, or empty if unknown. */
   readonly toBoot: string;
-  /** SHA-256 of the body that this answers, base64url; empty in an ask. */
+  /** In a response, the SHA-256 of the request body, base64url. Empty in a request. */
   readonly inAnswerTo: string;
   /** The key with which the recipient may call us over the fast channel, base64url. */
   readonly fastKey: string;
 }
 
-/** What a message that was accepted says. */
+/** A verified message. */
 export interface Incoming {
   readonly from: string;
   readonly boot: string;
   readonly issueMs: number;
   readonly fastKey: string;
-  /** What was in it; not parsed yet. */
+  /** Not parsed yet. */
   readonly content: JsonText;
 }
 
-/** What a message must be to be taken. */
+/** The header values that a message must have to be accepted. */
 export interface Expected {
   readonly kind: MessageKind;
   readonly from: string;
@@ -69,7 +68,7 @@ interface Head extends Outgoing {
   readonly version: 1;
   readonly from: string;
   readonly boot: string;
-  /** Counted up per recipient, from 1. */
+  /** Sequence number per recipient, starting at 1. */
   readonly number: number;
   readonly issueMs: number;
 }
@@ -104,13 +103,13 @@ export class SealedMessages {
     this.#kemKeys = kemKeysOf(keys);
   }
 
-  /** The same node by other keys; numbers and what was taken already stay. */
+  /** Rotates this node's keys. Sequence numbers and replay state are kept. */
   renew(keys: NodeKeys): void {
     this.#signer = signerOf(keys);
     this.#kemKeys = kemKeysOf(keys);
   }
 
-  /** Exactly these are talked to from now on; their keys are these. */
+  /** Replaces the set of peers and their keys. */
   members(members: readonly NodeDescriptor[], removed: readonly string[]): void {
     const before = new Map(this.#peers);
     this.#peers.clear();
@@ -127,7 +126,7 @@ export class SealedMessages {
     }
   }
 
-  /** A body. Refuses with `no-kem-key`, and with `size` when the recipient would. */
+  /** Returns the body. Fails with `no-kem-key`, or `size` if the recipient would reject it. */
   seal(outgoing: Outgoing, content: JsonText, nowMs: number): Uint8Array {
     const peer = this.#peers.get(outgoing.to) ?? refuse('no-kem-key', outgoing.to);
     const number = (this.#sent.get(outgoing.to) ?? 0) + 1;
@@ -150,8 +149,8 @@ export class SealedMessages {
   }
 
   /**
-   * What the body says. That its sender is known and not removed has been checked; here it must be
-   * a peer still, for its keys.
+   * Verifies and decrypts a body. The caller has checked that the sender is a member, but it must
+   * still be one here, because we need its keys.
    */
   open(expected: Expected, body: Uint8Array, nowMs: number): Incoming {
     const peer = this.#peers.get(expected.from) ?? refuse('sender', expected.from);
@@ -180,7 +179,7 @@ export class SealedMessages {
   }
 }
 
-/** SHA-256 of a body, by which its answer names it, base64url. */
+/** The SHA-256 of a request body, base64url, which binds a response to it. */
 export function bodyHash(body: Uint8Array): string {
   return hash('sha256', body, 'base64url');
 }
@@ -206,7 +205,7 @@ function peerOf(descriptor: NodeDescriptor): Peer {
   return { descriptor, certificate, spki, key: publicKeyOf(spki), keyId, kem };
 }
 
-/** What the peer has signed. */
+/** Verifies the peer's signature and returns the signed content. */
 function verified(peer: Peer, body: Uint8Array): Uint8Array {
   let parts: SignedParts;
   let isTheirs: boolean;
@@ -222,7 +221,7 @@ function verified(peer: Peer, body: Uint8Array): Uint8Array {
   return isTheirs ? parts.content : refuse('signature');
 }
 
-/** The pinned certificate, or another that the same key has signed. */
+/** Accepts the pinned certificate, or another self-signed one for the same key. */
 function isCertificateOf(peer: Peer, certificate: Uint8Array): boolean {
   if (equalBytes(certificate, peer.certificate)) return true;
   return equalBytes(readNodeCertificate(certificate).spki, peer.spki) && isSelfSigned(certificate);

@@ -1,21 +1,21 @@
-// This side of the sealing thread: tasks go out, outcomes come back in the same order.
-// Invariant: every task settles, also when the thread dies or is closed; nobody waits for ever, and
-// no more than MAX_WAITING wait at once.
+// The main thread's handle on the sealing worker. Results come back in the order of the tasks.
+// Every task settles, even if the thread dies or is closed, and the queue is limited to MAX_WAITING
+// tasks.
 
 import { Worker } from 'node:worker_threads';
 import { ChannelRefusal } from './refusal.ts';
 import type { Task, TaskResult, WorkerStart } from './sealing-worker.ts';
 
-/** Tasks that may wait for the thread: some seconds of its work. */
+/** Maximum number of queued tasks: a few seconds of work. */
 export const MAX_WAITING = 1_024;
 
-/** A thread that has not ended by itself after so long is ended, whatever it is doing. */
+/** How long `close` waits for the thread to exit before terminating it. */
 const PATIENCE_MS = 5_000;
 
-/** What the node has it do for its own sake; it is never refused. */
+/** Control tasks, which are exempt from the queue limit. */
 const OWN_TASKS: readonly Task[0][] = ['members', 'keys'];
 
-// The path of the compiled module, which stands beside this one.
+// The compiled worker module is next to this one.
 const WORKER = new URL('./sealing-worker.js', import.meta.url);
 
 interface Waiting {
@@ -31,7 +31,7 @@ export class SealingThread {
   #fault: string | undefined;
   #closing: Promise<void> | undefined;
 
-  /** `died`: called once if the thread ends before it is closed. */
+  /** `died` is called once if the thread exits before `close`. */
   constructor(start: Omit<WorkerStart, 'closed'>, died: (error: Error) => void = () => {}) {
     const lose = (fault: string): void => {
       const isNews = this.#fault === undefined;
@@ -46,7 +46,7 @@ export class SealingThread {
     this.#worker.on('exit', () => lose('its worker thread exited'));
   }
 
-  /** Rejects with a ChannelRefusal (`busy` when too many wait), or an Error when it is closed. */
+  /** Rejects with a ChannelRefusal (`busy` if the queue is full), or an Error once closed. */
   run(task: Task): Promise<unknown> {
     if (this.#fault !== undefined) return Promise.reject(this.#lost());
     if (this.#waiting.length >= MAX_WAITING && !OWN_TASKS.includes(task[0])) {

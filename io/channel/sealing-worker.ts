@@ -1,8 +1,7 @@
-// The thread that seals and opens: compression takes a millisecond or two for a page,
-// and ML-KEM as much for every message where Node does not have it, and no ACME request shall wait for that.
-// Content crosses the threads as JSON text, which costs the main thread less than a structured
-// clone would, and is what a message carries. Invariant: requests are done one after the other, in the order they came.
-// Never here: which checks there are (sealed-messages.ts).
+// The worker thread that seals and opens messages, one task at a time and in order. Compressing a
+// delta takes a millisecond or two, as does ML-KEM where Node lacks native support, and ACME
+// requests should not wait for either. Content crosses threads as JSON text, which is cheaper for
+// the main thread than a structured clone and is already the wire format.
 
 import { parentPort, workerData } from 'node:worker_threads';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
@@ -12,12 +11,11 @@ import { type JsonText, packText, unpackText } from './content.ts';
 import { ChannelRefusal, type RefusalName } from './refusal.ts';
 import { type Expected, type Outgoing, SealedMessages } from './sealed-messages.ts';
 
-/** What the thread is started with. */
 export interface WorkerStart {
   readonly keys: NodeKeys;
   readonly boot: string;
   readonly limits: ChannelLimits;
-  /** One word that both threads see: 1 once nobody waits for outcomes any more. */
+  /** A shared flag, set to 1 once the main thread no longer waits for results. */
   readonly closed: Int32Array;
 }
 
@@ -28,10 +26,10 @@ export type Task =
   | readonly ['open', Expected, Uint8Array, number]
   | readonly ['pack', JsonText]
   | readonly ['unpack', Uint8Array]
-  /** Only wakes a thread that is to end. */
+  /** Only wakes the thread so that it sees the `closed` flag. */
   | readonly ['close'];
 
-/** The answer to each task, in order: what it yields, or why it was refused or failed. */
+/** One per task, in order: its value, or why it was rejected or failed. */
 export type TaskResult =
   | { readonly value: unknown }
   | { readonly refusal: RefusalName; readonly detail: string }

@@ -1,8 +1,7 @@
-// CMS SignedData (RFC 5652 §5) by one signer with ECDSA P-256 and SHA-256 (RFC 5753), its
-// certificate inside, signed attributes content-type and message-digest.
-// Invariant: what verifies is, byte for byte, what `build` makes of its parts, so every byte is
-// either signed or fixed, or of a certificate that the caller must judge.
-// Never here: what is signed, and whose key is trusted.
+// CMS SignedData (RFC 5652 §5) with a single signer: ECDSA P-256 with SHA-256 (RFC 5753), an
+// embedded certificate, and the signed attributes content-type and message-digest. A message is
+// accepted only if `build` reproduces it byte for byte, so every byte is signed, fixed, or part of
+// the certificate. The caller decides whether to trust that certificate.
 
 import { hash, type KeyObject, sign, verify } from 'node:crypto';
 import { equalBytes } from '../../core/lib/bytes.ts';
@@ -47,7 +46,7 @@ export function signContent(signer: Signer, contentType: string, content: Uint8A
   return build(contentType, { ...signer, content, signature });
 }
 
-/** The parts, not yet verified. Throws when these are not the bytes `signContent` makes. */
+/** Parses without verifying. Throws unless the encoding is exactly that of `signContent`. */
 export function readSigned(contentType: string, der: Uint8Array): SignedParts {
   const info = inside(readDer(der, TAG.sequence, 'the message').content);
   info.any('its type');
@@ -73,7 +72,6 @@ export function readSigned(contentType: string, der: Uint8Array): SignedParts {
   return parts;
 }
 
-/** Whether the signature is that of this key. */
 export function verifySigned(contentType: string, parts: SignedParts, key: KeyObject): boolean {
   return verify('sha256', signedAttributes(contentType, parts.content), key, parts.signature);
 }

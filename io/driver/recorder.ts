@@ -1,8 +1,7 @@
-// The flight recorder: writes what goes through the door of a core node into a capsule, so that the
-// simulator can replay it bit for bit.
-// Invariant: recording changes nothing of what the node does, and when it fails the node goes on
-// without it. A line is with the operating system before the step it tells of goes on, so that a
-// process that dies leaves the input that killed it.
+// The flight recorder: writes a core node's inputs and their results to a file that the simulator
+// can replay exactly. Recording never changes the node's behavior, and the node keeps running if it
+// fails. Each input is handed to the operating system before its step runs, so a crash leaves the
+// input that caused it in the file.
 
 import { closeSync, mkdirSync, openSync, readdirSync, unlinkSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,22 +21,22 @@ import {
 
 export interface RecorderOptions {
   readonly dir: string;
-  /** Names this process among all: part of the file's name. */
+  /** A unique name for this process, used in the file name. */
   readonly name: string;
-  /** A capsule ends when it has so many bytes. */
+  /** Recording stops when the file reaches this size. */
   readonly maxBytes?: number;
   readonly log: (message: string, fields: { readonly [name: string]: string }) => void;
 }
 
 const MAX_BYTES = 256 * 1024 * 1024;
-/** Capsules kept in a directory, the new one included; the oldest are removed. */
+/** Recordings kept per directory, including the new one. The oldest are deleted. */
 const MAX_CAPSULES = 8;
 const NAME = /^\d{8}T\d{6}Z-[0-9a-f]+\.capsule$/;
 
-/** What the driver needs of a node. */
+/** The part of a node that the driver uses. */
 export type Door = Pick<Node, 'step'>;
 
-/** Makes a node whose every step is recorded, and the door to it. */
+/** Creates a node. Steps made through the returned `door` are recorded. */
 export function recordedNode(
   options: NodeOptions,
   recorder: RecorderOptions,
@@ -75,7 +74,7 @@ function record(
   }
 }
 
-/** The same functions; what those with a key come to is noted. */
+/** Wraps the primitives to capture the results of keyed operations in `keyed`. */
 function listening(primitives: Primitives, keyed: Uint8Array[]): Primitives {
   return {
     ...primitives,
@@ -89,7 +88,7 @@ function listening(primitives: Primitives, keyed: Uint8Array[]): Primitives {
       keyed.push(sealed);
       return sealed;
     },
-    // Only that there was something: it is a secret, and of use only as the key of a MAC.
+    // Record only success or failure: the content is secret, and is used only as a MAC key.
     unseal: (key, context, sealed) => {
       const content = primitives.unseal(key, context, sealed);
       keyed.push(Uint8Array.of(content === undefined ? 0 : 1));
@@ -116,7 +115,7 @@ function open(options: RecorderOptions, nowMs: number): CapsuleFile | undefined 
   }
 }
 
-/** Names of capsules, oldest first. */
+/** File names of the recordings, oldest first. */
 function capsulesIn(dir: string): string[] {
   return readdirSync(dir)
     .filter((name) => NAME.test(name))

@@ -1,9 +1,8 @@
-// The text of a capsule: a recording of everything that went through the door of one core node, as
-// lines of JSON. The first line says what the node was made of; then an input and what came of it
-// take a line each, so that the input of a step that never ended is there too.
-// Invariant: no key is written but that of the digest, which opens nothing and without which nothing
-// could be compared. What the node computed with keys (MACs) is written, so that the recording can be
-// replayed without them.
+// The file format of a recording: JSON lines that describe every step of one core node. The first
+// line holds the node's options. Each input and its result then take one line each, so the input of
+// a step that never finished is still recorded.
+// No keys are written except the digest key, which protects no secrets and is needed to compare
+// digests. The results of keyed operations (MACs) are recorded, so replay does not need the keys.
 
 import { createHash } from 'node:crypto';
 import type { Effect } from '../../core/contract/effect.ts';
@@ -11,10 +10,10 @@ import type { Input } from '../../core/contract/input.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { NodeOptions } from '../../core/node.ts';
 
-/** Changes whenever old capsules cannot be replayed any more. */
+/** Increment this whenever older recordings can no longer be replayed. */
 export const RECORDING_FORMAT = 1;
 
-/** What a node is made of, but for the functions; keys are empty. */
+/** A node's options without the primitives, and with empty keys. */
 export type Making = Omit<NodeOptions, 'primitives'>;
 
 export type RecordingLine =
@@ -25,20 +24,20 @@ export type RecordingLine =
       /** Results of keyed functions during this step, in the order of the calls. */
       readonly keyed: readonly Uint8Array[];
       readonly effects: number;
-      /** `digestEffects` of them. */
+      /** `digestEffects` of the step's effects. */
       readonly digest: string;
     }
   /** The core threw. */
   | { readonly line: 'threw'; readonly keyed: readonly Uint8Array[]; readonly reason: string }
-  /** The recording had grown to its bound; the node went on. */
+  /** The recording reached its size limit, and the node kept running. */
   | { readonly line: 'full' };
 
-/** One line, with its end. */
+/** Encodes one line, including the newline. */
 export function recordingText(line: RecordingLine): string {
   return `${JSON.stringify(pack(line))}\n`;
 }
 
-/** A line as `capsuleText` wrote it. Throws an Error that says what is wrong. */
+/** Parses a line from `recordingText`. Throws a descriptive Error if it is invalid. */
 export function readRecordingLine(text: string): RecordingLine {
   const line = unpack(JSON.parse(text)) as RecordingLine;
   if (line.line === 'node' && line.format !== RECORDING_FORMAT) {
@@ -49,7 +48,7 @@ export function readRecordingLine(text: string): RecordingLine {
   return line;
 }
 
-/** The options of a node without its keys; their names and lengths stay. */
+/** Replaces the keys in a node's options with empty ones. Key ids are kept. */
 export function withoutKeys({ nonces, policy, ...rest }: Making): Making {
   return {
     ...rest,
@@ -59,10 +58,10 @@ export function withoutKeys({ nonces, policy, ...rest }: Making): Making {
   };
 }
 
-/** An input without secrets: only a configuration has any. */
+/** Redacts the secrets in an input. Only `configure` and `create-eab` have any. */
 export function inputWithoutKeys(input: Input): Input {
   if (input.kind === 'command' && input.command.kind === 'create-eab') {
-    // As long as it was: the core looks at its length, and what seals it is noted.
+    // Keep the length, which the core checks. The sealed secret is recorded separately.
     const secret = 'A'.repeat(input.command.secret.length);
     return { ...input, command: { ...input.command, secret } };
   }
@@ -70,7 +69,7 @@ export function inputWithoutKeys(input: Input): Input {
   return { ...input, policy: withoutSecrets(input.policy) };
 }
 
-/** 16 hexadecimal digits over effects, in their order. */
+/** Hashes the effects in order, to 16 hex digits. */
 export function digestEffects(effects: readonly Effect[]): string {
   const hash = createHash('sha256');
   for (const effect of effects) hash.update(JSON.stringify(pack(effect))).update('\n');
@@ -82,7 +81,7 @@ function withoutSecrets<P extends Making['policy']>(policy: P): P {
   return { ...policy, eabKeys };
 }
 
-/** Plain data as JSON: what JSON lacks becomes an object with one member that begins with `$`. */
+/** Converts data to JSON. Types that JSON lacks become objects with a single `$…` member. */
 function pack(value: unknown): unknown {
   if (value === undefined) return { $undefined: true };
   if (typeof value === 'bigint') return { $int: value.toString() };

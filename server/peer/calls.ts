@@ -1,6 +1,6 @@
-// The way out to peers: seals, calls, opens, and says in the operators' words what went wrong.
-// Invariant: every call ends within its time, and an answer is used only if the channel vouches
-// for it. Never here: whom to call and when, which the core decides.
+// Outgoing calls to peers: seals the request, posts it, opens the response and logs failures for
+// operators. Every call has a timeout, and a response is used only if the channel verifies it. The
+// core decides which peer to call and when.
 
 import type { EffectOf, Relayed } from '../../core/contract/effect.ts';
 import type { Unanswered } from '../../core/contract/input.ts';
@@ -33,23 +33,23 @@ import { Absences } from './outages.ts';
 import { GOSSIP_PATHS, type GossipPathName } from './paths.ts';
 import type { Notices } from './peer-log.ts';
 
-/** Answers with which a peer says that its start is another than the one we know. */
+/** Statuses that suggest the peer has restarted since we learned its boot id. */
 const BOOT_STATUSES: readonly number[] = [REFUSALS.boot.status, REFUSALS['no-fast-key'].status];
 
-/** Why a call cannot be a fast one, though it could be sealed. */
+/** Fast-channel rejections after which a sealed request may still succeed. */
 const UNFIT: readonly RefusalName[] = ['no-fast-key', 'size', 'replay'];
 
 const MAX_MET = 256;
-/** So often at least an exchange with a peer is sealed: that shows whether clocks agree. */
+/** Each peer gets a sealed sync at least this often, which also measures clock skew. */
 const SEALED_EVERY_MS = 60_000;
-/** For so long everything to a peer is sealed when it did not answer the fast way. */
+/** After a fast sync gets no response, syncs with that peer are sealed for this long. */
 const FAST_PAUSE_MS = 5_000;
-/** For what a client waits for: its node gives up only a little later. */
+/** Timeout for calls that a client waits on: slightly shorter than the core's own. */
 const HURRIED_MS = LIMITS.relayMs - 500;
-/** To one peer: each holds a request that was handed on, which may wait there for seconds. */
+/** Connections per peer. A forwarded request can occupy one for seconds. */
 const FAST_CONNECTIONS = 256;
 const OWN_URL_EVERY_MS = 60_000;
-/** Characters of a peer's own words that are repeated. */
+/** How much of a peer's error text is quoted, in bytes. */
 const MAX_WORDS = 200;
 
 export class Calls implements PeerPort {
@@ -60,16 +60,16 @@ export class Calls implements PeerPort {
   readonly #absences: Absences;
   readonly #unmet = new Unmet();
   #ownUrlDueMs = 0;
-  /** Fast calls have connections of their own: clients wait for them, and sealed pages are large. */
+  /** Fast calls have their own pool, so that clients do not wait behind large sealed deltas. */
   readonly #client = new PeerClient();
   readonly #fastClient = new PeerClient(FAST_CONNECTIONS);
-  /** Starts of nodes that have introduced themselves and are no members yet. */
+  /** Boot ids of nodes that have completed a handshake but are not members yet. */
   readonly #met = new Map<string, string | undefined>();
-  /** Sealed exchanges that calls wait for which clients wait for, by peer. */
+  /** Sealed syncs in flight to fetch a session key for waiting clients, by peer. */
   readonly #meetings = new Map<string, Promise<void>>();
-  /** The latest ask of each peer. */
+  /** The latest sync request sent to each peer. */
   readonly #asks = new Map<string, Json>();
-  /** By peer, on the monotonic clock: when brief exchanges may go the fast way. */
+  /** Per peer, the monotonic time window in which brief syncs may use the fast channel. */
   readonly #fastTimes = new Map<string, { readonly fromMs: number; readonly untilMs: number }>();
 
   constructor(channel: Channel, notices: Notices, metrics: Metrics) {
@@ -80,17 +80,17 @@ export class Calls implements PeerPort {
     this.#absences = new Absences(notices);
   }
 
-  /** How far clocks of peers are ahead of ours, whole seconds by node id. */
+  /** How far each peer's clock is ahead of ours, in whole seconds, by node id. */
   get skewSecs(): ReadonlyMap<string, number> {
     return this.#skew.secs;
   }
 
-  /** Why clients should not be served here, as far as the others show it. */
+  /** Why this node should not serve clients, judging by its peers' clocks. */
   get fault(): string | undefined {
     return this.#skew.fault;
   }
 
-  /** By URL, why the node that should be there is not talked to. */
+  /** Why the expected node cannot be contacted, by URL. */
   get reasons(): ReadonlyMap<string, string> {
     return this.#unmet.reasons;
   }
@@ -109,7 +109,7 @@ export class Calls implements PeerPort {
       try {
         return (await this.#fast(peer, url, { kind: 'sync', ask, push })).json;
       } catch (error) {
-        // To ask twice does no harm, but what a peer has refused it would refuse again.
+        // Repeating a sync is harmless, but pointless if the peer would reject it again.
         if (!mayBeSealed(error)) throw error;
         this.#metrics.increment('akamu_gossip_sealed_instead_total', { peer });
         if (!(error instanceof ChannelRefusal)) nextFromMs = performance.now() + FAST_PAUSE_MS;
@@ -172,7 +172,7 @@ export class Calls implements PeerPort {
     }
   };
 
-  /** The same, where nobody has to be. */
+  /** Like `introduce`, but a failure is not recorded as a contact error. */
   readonly whoIs = async (url: string): Promise<NodeDescriptor> => {
     const introduction = this.#channel.introduce(url);
     const answer = await this.#post('identity', url, introduction.body);
@@ -189,7 +189,7 @@ export class Calls implements PeerPort {
     return descriptor;
   };
 
-  /** Whether the others find this node where it says; that this host does not, means nothing. */
+  /** Warns if another node responds at our URL. No response is fine: peers may still reach it. */
   async checkOwnUrl(): Promise<void> {
     if (performance.now() < this.#ownUrlDueMs) return;
     this.#ownUrlDueMs = performance.now() + OWN_URL_EVERY_MS;
@@ -200,7 +200,7 @@ export class Calls implements PeerPort {
     this.#notices.say('warn', 'other nodes cannot reach this node', url, { reason: OWN_URL });
   }
 
-  /** Which start of a node has introduced itself: the first message to it can name it. */
+  /** Records a node's boot id from its handshake, for use in our first message to it. */
   met(node: string, boot: string | undefined): void {
     this.#met.delete(node);
     this.#met.set(node, boot);
@@ -229,7 +229,7 @@ export class Calls implements PeerPort {
     this.#fastClient.close();
   }
 
-  /** Rejects with `no-fast-key` when a sealed exchange has to bring the key first. */
+  /** Rejects with `no-fast-key` if a sealed sync must deliver the session key first. */
   async #fast(peer: string, url: string, call: FastCall, timeoutMs?: number): Promise<Content> {
     const seal = (): Promise<Sent> => this.#channel.sealFast(peer, call);
     const { sent, answer } = await this.#exchange('fast', peer, url, seal, timeoutMs);
@@ -238,7 +238,7 @@ export class Calls implements PeerPort {
     });
   }
 
-  /** A call that a client waits for. It is made once: again only where it was certainly not taken. */
+  /** A call that a client waits on. It is retried only if the peer certainly did not accept it. */
   async #hurry(peer: string, url: string, call: FastCall): Promise<Content> {
     const endMs = performance.now() + HURRIED_MS;
     try {
@@ -251,9 +251,9 @@ export class Calls implements PeerPort {
   }
 
   /**
-   * A sealed exchange, for the keys that travel in it: a client must not wait for the next round,
-   * nor be refused, because a node has just started. It is what was said last; the page is left alone,
-   * as if it were lost. Once for all who wait for it.
+   * Runs a sealed sync just to obtain a session key, so that a client need not fail or wait for the
+   * next round because a node has just started. It repeats the last sync request and drops the
+   * delta, as if the response were lost. Concurrent callers share one sync.
    */
   #meet(peer: string, url: string): Promise<void> {
     const known = this.#meetings.get(peer);
@@ -283,7 +283,7 @@ export class Calls implements PeerPort {
     });
   }
 
-  /** Seals and calls, twice when the peer turns out to have started anew. */
+  /** Seals and posts a request, and retries once if the peer turns out to have restarted. */
   async #exchange(
     path: GossipPathName,
     peer: string,
@@ -296,11 +296,11 @@ export class Calls implements PeerPort {
       const answer = await this.#post(path, url, sent.body, timeoutMs);
       if (path === 'sync') this.#skew.observe(peer, url, answer.headers.date);
       if (answer.status === 200) return { sent, answer };
-      // Whatever is said now: the first time it may have been taken.
+      // Regardless of this status, the peer may have accepted the first attempt.
       if (answer.isRepeated && path === 'fast') refuse('replay', wordsOf(answer));
       if (BOOT_STATUSES.includes(answer.status)) {
         const isNews = this.#channel.heardBoot(peer, bootOf(answer));
-        // Another call may have brought the news while this one was under way.
+        // A concurrent call may already have recorded the new boot id.
         const isOutdated = isNews || answer.status === REFUSALS.boot.status;
         if (isOutdated && !isSecond) continue;
       }
@@ -308,7 +308,7 @@ export class Calls implements PeerPort {
         this.#notices.say('error', 'gossip: a peer reports that this node was removed', url);
       }
       if (answer.status === REFUSALS.sender.status) this.#notices.say('warn', SENDER_REJECTED, url);
-      // Whoever has taken the place of a peer cannot open what is meant for it.
+      // A different node at the peer's URL cannot open messages sealed to that peer.
       if ((senderOf(answer) ?? peer) !== peer) throw new Error(OTHER_NODE);
       const unfit = UNFIT.find((name) => REFUSALS[name].status === answer.status);
       if (unfit !== undefined) throw new ChannelRefusal(unfit, wordsOf(answer));
@@ -353,12 +353,12 @@ export class Calls implements PeerPort {
   }
 }
 
-/** Somebody else answers with the identity of this node. */
+/** Another process is running with this node's identity. */
 export class CopyRuns extends Error {}
 
-/** The peer has answered, and said why not. */
+/** The peer returned an error response. */
 class Answered extends Error {
-  /** Why there is no answer, where a request was handed on. */
+  /** The outcome to report if the call was a forwarded request. */
   readonly why: Unanswered;
 
   constructor(answer: PeerResponse) {
@@ -370,7 +370,7 @@ class Answered extends Error {
   }
 }
 
-/** Why a request that was handed on has no answer. */
+/** Classifies the failure of a forwarded request. */
 function whyOf(error: unknown): Unanswered {
   if (error instanceof Answered) return error.why;
   const isUnsent = error instanceof NoAnswer && !error.isSent;
@@ -381,7 +381,7 @@ function lacksKey(error: unknown): boolean {
   return error instanceof ChannelRefusal && error.refusal === 'no-fast-key';
 }
 
-/** Whether what failed as a fast call may go well when it is sealed. */
+/** Whether a failed fast call is worth retrying as a sealed one. */
 function mayBeSealed(error: unknown): boolean {
   if (error instanceof ChannelRefusal) return UNFIT.includes(error.refusal);
   return !(error instanceof Answered);
@@ -397,7 +397,7 @@ function bootOf({ headers }: PeerResponse): string | undefined {
   return typeof header === 'string' ? header : undefined;
 }
 
-/** What a refusal says, for the log. */
+/** Describes an error response for the log. */
 function wordsOf({ status, body }: PeerResponse): string {
   const words = body.toString('utf8', 0, MAX_WORDS).split('\n', 1)[0]!.trim();
   return `the peer returned HTTP ${status}${words === '' ? '' : `: ${words}`}`;

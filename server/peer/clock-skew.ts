@@ -1,16 +1,16 @@
-// How far the clocks of peers are from our own, by the Date that stands on every HTTP answer. It has
-// no proof, and whole seconds only: good enough to warn an operator before messages are refused, and
-// for a node to see that it is the one that is wrong.
-// Invariant: one peer alone decides nothing. Never here: which messages are too old (io/channel).
+// Estimates each peer's clock skew from the Date header of its responses. The header is
+// unauthenticated and has one-second resolution, which is enough to warn operators before messages
+// are rejected (see io/channel) and for a node to notice that its own clock is wrong. A single peer
+// can never cause that conclusion.
 
 import type { Metrics } from '../../io/metrics.ts';
 import type { Notices } from './peer-log.ts';
 
-/** From here on an operator is warned. */
+/** The skew at which a warning is logged. */
 const WARN_SECS = 10;
-/** Certificates begin an hour early, so below this nobody notices. */
+/** The skew at which our clock counts as wrong. Less is harmless: notBefore is backdated 1 h. */
 const WRONG_SECS = 600;
-/** With fewer others nobody can tell who is wrong. */
+/** With fewer peers, there is no telling which clock is wrong. */
 const MIN_WITNESSES = 2;
 
 export class ClockSkew {
@@ -18,7 +18,7 @@ export class ClockSkew {
   readonly #notices: Notices;
   readonly #wallMs: () => number;
   readonly #monoMs: () => number;
-  /** Their time less our monotonic one: when our clock is set, all of them are still right. */
+  /** Peer time minus our monotonic time, so offsets stay valid when our wall clock is set. */
   readonly #offsetsMs = new Map<string, number>();
 
   constructor(
@@ -33,7 +33,7 @@ export class ClockSkew {
     this.#monoMs = monoMs;
   }
 
-  /** Whole seconds by node id; positive: its clock is ahead of ours. */
+  /** Whole seconds by node id. Positive means that the peer's clock is ahead. */
   get secs(): ReadonlyMap<string, number> {
     const aheadMs = this.#monoMs() - this.#wallMs();
     return new Map(
@@ -44,9 +44,9 @@ export class ClockSkew {
     );
   }
 
-  /** What to do when all others agree on a time that is not ours. */
+  /** An error message if all peers agree on a time that is far from ours. */
   get fault(): string | undefined {
-    // Asked for every request, so nothing is built here.
+    // Called for every request, so avoid allocating.
     const aheadMs = this.#monoMs() - this.#wallMs();
     let least = Number.POSITIVE_INFINITY;
     let most = Number.NEGATIVE_INFINITY;
@@ -63,16 +63,16 @@ export class ClockSkew {
     return `this node's clock is wrong: ${minutes} minutes ${where} all other nodes; correct it`;
   }
 
-  /** Of others nothing is remembered. */
+  /** Forgets peers that are not in `members`. */
   keep(members: ReadonlySet<string>): void {
     for (const peer of this.#offsetsMs.keys()) if (!members.has(peer)) this.#offsetsMs.delete(peer);
   }
 
-  /** A peer has just answered; `date`: its Date header (RFC 9110 §6.6.1). */
+  /** Records the Date header (RFC 9110 §6.6.1) of a response that has just arrived. */
   observe(peer: string, url: string, date: string | undefined): void {
     const theirMs = Date.parse(date ?? '');
     if (Number.isNaN(theirMs)) return;
-    // Dates are cut off to the second below: half of one is added.
+    // Dates are truncated to whole seconds, so add half a second.
     this.#offsetsMs.set(peer, theirMs + 500 - this.#monoMs());
     const secs = this.secs.get(peer)!;
     this.#metrics.set('akamu_gossip_peer_clock_skew_seconds', secs, { peer });

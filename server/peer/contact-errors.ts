@@ -1,8 +1,7 @@
-// Why nodes are not found where they should be, in words that say what to do: for operators who look
-// at a node that waits, or at its cluster.
-// Invariant: the latest reason for each URL, and none for one at which the right node answers.
+// Keeps the latest reason why each peer URL cannot be contacted, worded so that an operator knows
+// what to do. An entry is cleared once the expected node responds.
 
-/** More URLs than a configuration can name. */
+/** More than a configuration can list. */
 const MAX_URLS = 512;
 
 export const OTHER_CA: string =
@@ -17,7 +16,7 @@ export const OWN_URL: string =
 export class Unmet {
   readonly #reasons = new Map<string, string>();
 
-  /** The URL of this very node, while another one answers there: that one may well be a peer. */
+  /** Our own URL while another node responds there. Kept apart, as that node may be a peer. */
   #own: string | undefined;
 
   get reasons(): ReadonlyMap<string, string> {
@@ -26,7 +25,7 @@ export class Unmet {
       : new Map([...this.#reasons, [this.#own, OWN_URL]]);
   }
 
-  /** Another node answers at this URL of ours, or (undefined) at none. True when that is bad news. */
+  /** Sets our URL if another node responds there, or clears it. True if the conflict is new. */
   taken(own: string | undefined): boolean {
     const isNews = own !== undefined && own !== this.#own;
     this.#own = own;

@@ -1,7 +1,6 @@
-// What peers can ask of this node over HTTP: to exchange records, to answer a request of a client, to
-// be known.
-// Invariant: nothing of a message that the channel refuses reaches the core, and every refusal has
-// its status, its log line and its metric.
+// The HTTP endpoints that peers call: sync, fast channel, handshake and join configuration. A
+// message that the channel rejects never reaches the core, and every rejection gets a status, a log
+// line and a metric.
 
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
@@ -28,7 +27,7 @@ import type { Notices } from './peer-log.ts';
 
 const TEXT = 'text/plain; charset=utf-8';
 
-/** What a running node gives its peers to call. */
+/** The parts of a running node that the endpoints need. */
 export interface PeerSide {
   readonly channel: Channel;
   readonly driver: Pick<Driver, 'serve' | 'request' | 'submit' | 'administer'>;
@@ -36,24 +35,24 @@ export interface PeerSide {
   /** The node is about to stop. */
   readonly isLeaving: boolean;
   readonly clusterSecret: Uint8Array;
-  /** What all nodes have in common, for one that is to join them. */
+  /** The cluster's shared settings, for a joining node. */
   readonly settings: () => SharedSettings;
 }
 
-/** `alone`: there is no [gossip] section. `stopped`: the node is not running at the moment. */
+/** `alone`: single-node mode (no [gossip] section). `stopped`: the node is not running. */
 export type PeerView = PeerSide | 'alone' | 'stopped';
 
 export const ALONE: string =
   'this node is in single-node mode: it was started without a [gossip] section';
 const STOPPED = 'this node is not running; see its log';
 
-/** Of what `administer` tells of a cluster. */
+/** The part of the `status` command's response that is used here. */
 interface ClusterUrls {
   readonly url: string;
   readonly members: readonly { readonly url: string }[];
 }
 
-/** Who calls, as its request says; only hints. */
+/** The caller's identity as its headers claim it; unauthenticated. */
 interface Caller {
   readonly socket: Socket;
   readonly node: string | undefined;
@@ -110,16 +109,16 @@ async function answerFast(
   }
 }
 
-/** Answers a request as if its client had come here; nobody waits any more when the caller hangs up. */
+/** Serves a forwarded request like a direct one, and abandons it if the peer disconnects. */
 function answerRequest(
   { driver, calls, isLeaving }: PeerSide,
   { socket }: Caller,
   from: string,
   { target, isSpent, body, client }: Extract<FastCall, { kind: 'relay' }>,
 ): Promise<Relayed | Unanswered> {
-  // Its clock is the one that is wrong.
+  // This node's clock is wrong.
   if (calls.fault !== undefined) return Promise.resolve('not taken');
-  // The client is then served where it is: first that node gets what was written here.
+  // The forwarding node will serve the client itself, so send it our writes first.
   if (isLeaving) return driver.administer({ kind: 'leave', to: from }).then(() => 'not taken');
   const plain = { method: 'POST', target, contentType: 'application/jose+json', body };
   const web = client === undefined ? plain : { ...plain, client };
@@ -132,18 +131,18 @@ function answerRequest(
     socket.once('close', hangUp);
     const answered = (response: WebResponse | undefined): void => {
       socket.off('close', hangUp);
-      // A node that stops may have done it.
+      // A node that is stopping may already have executed the request.
       resolve(response === undefined ? 'lost' : (response.handedBack ?? response));
     };
     abandon = driver.request(web, answered, { from, isSpent });
   });
 }
 
-/** What came of a call: a sealed body, or a line that says why not. */
+/** The result of a call: a sealed body or a line of error text. */
 interface Told {
   readonly status: number;
   readonly body: Uint8Array | string;
-  /** It may be different in a moment. */
+  /** The error is transient. */
   readonly isPassing?: boolean;
 }
 
@@ -160,7 +159,7 @@ export class Endpoints {
     this.#intake = intake;
   }
 
-  /** Answers a request for one of the paths; undefined when nobody waits for it any more. */
+  /** Handles a request on a gossip path. Returns undefined if the caller has disconnected. */
   async answer(name: GossipPathName, message: IncomingMessage): Promise<WebResponse | undefined> {
     const side = this.#side();
     if (typeof side === 'string') return response(name, unable(side), []);
@@ -180,7 +179,7 @@ export class Endpoints {
     return response(name, told === 'busy' ? BUSY : told, who);
   }
 
-  /** What comes of a body; rejects when that is not to be known. */
+  /** Runs the endpoint. Rejects only on unexpected errors. */
   async #work(
     name: GossipPathName,
     side: PeerSide,
@@ -216,16 +215,16 @@ export class Endpoints {
   }
 }
 
-/** The answer to a call that is one too many. */
+/** The response when the intake limits are exceeded. */
 const BUSY: Told = { status: 503, body: 'too many requests in progress', isPassing: true };
 
-/** What a node says that cannot answer its peers. */
+/** The response of a node that cannot serve peers. */
 function unable(view: 'alone' | 'stopped'): Told {
   if (view === 'alone') return { status: 404, body: ALONE };
   return { status: 503, body: STOPPED, isPassing: true };
 }
 
-/** Who answers, and in which life of its: a caller with an outdated idea of it can tell. */
+/** Headers with our node id and boot id, so that a caller can detect a restart or replacement. */
 function names(channel: Channel): readonly (readonly [string, string])[] {
   return [
     [NODE_ID_HEADER, channel.node],

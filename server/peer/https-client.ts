@@ -1,6 +1,6 @@
-// HTTP to peers: one POST, one answer, over connections that are kept. Invariant: every call ends
-// within its time, with a bounded answer or an Error that says why not; nothing is followed anywhere
-// else. Never here: what bodies mean, whom to trust.
+// The HTTP client for peer calls: one POST and one response, over keep-alive connections. Every
+// call ends within its timeout, with either a size-limited response or an Error that gives the
+// reason. Redirects are not followed.
 
 import { setMaxListeners } from 'node:events';
 import type { IncomingHttpHeaders } from 'node:http';
@@ -13,9 +13,9 @@ export interface PeerRequest {
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
-  /** From the call to the last byte of the answer. */
+  /** Covers the whole call, up to the last byte of the response. */
   readonly timeoutMs: number;
-  /** Largest answer, bytes. */
+  /** Maximum size of the response body. */
   readonly maxBytes: number;
 }
 
@@ -24,21 +24,21 @@ export interface PeerResponse {
   /** By lower-case name. */
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
-  /** The connection broke before, and the peer may have got the call then as well. */
+  /** The request was retried after a broken connection, so the peer may have received it twice. */
   readonly isRepeated: boolean;
 }
 
-/** Of this machine and of a peer's. */
+/** The IP addresses at the two ends of a connection. */
 export interface Addresses {
   readonly own?: string | undefined;
   readonly peer?: string | undefined;
 }
 
-/** Connections to one peer at a time; further calls wait for one, within their time. */
+/** Connections per peer. Further calls queue, and the wait counts toward their timeout. */
 const CONNECTIONS = 32;
-/** Until a connection that does not come about is given up, so that it keeps no place for long. */
+/** Connect timeout, so that a stuck attempt does not hold a pool slot for long. */
 const CONNECT_MS = 5_000;
-/** Less than the other side keeps a silent connection (server/http/http.ts), so it is ours to close. */
+/** Shorter than the server's idle timeout (server/http/http.ts), so that we close first. */
 const KEEP_MS = 20_000;
 
 const WORDS: Readonly<Record<string, string>> = {
@@ -60,14 +60,14 @@ export class PeerClient {
   #addresses: Addresses = {};
 
   constructor(connections: number = CONNECTIONS) {
-    // One for each connection.
+    // Each connection adds a listener.
     setMaxListeners(0, this.#closing.signal);
     const connect = buildConnector({ timeout: CONNECT_MS, signal: this.#closing.signal });
     this.#agent = new Agent({
       connections,
       keepAliveTimeout: KEEP_MS,
       keepAliveMaxTimeout: KEEP_MS,
-      // Each call has a time of its own.
+      // Each call has its own timer.
       headersTimeout: 0,
       bodyTimeout: 0,
       connect: (options, done) => {
@@ -80,7 +80,7 @@ export class PeerClient {
     });
   }
 
-  /** As the latest connection has them. */
+  /** The addresses of the most recent connection. */
   get addresses(): Addresses {
     return this.#addresses;
   }
@@ -92,16 +92,16 @@ export class PeerClient {
     });
   }
 
-  /** Ends all connections; calls under way fail. */
+  /** Closes all connections. Calls in flight fail. */
   close(): void {
     void this.#agent.destroy();
     this.#closing.abort();
   }
 }
 
-/** Why a call has no answer, in words. */
+/** A call got no response. The message gives the reason. */
 export class NoAnswer extends Error {
-  /** Whether the peer may have got the call. */
+  /** Whether the peer may have received the request. */
   readonly isSent: boolean;
 
   constructor(words: string, isSent: boolean) {
@@ -110,7 +110,7 @@ export class NoAnswer extends Error {
   }
 }
 
-/** One call, as undici tells of it. */
+/** The undici handler for one call. */
 class Post implements Dispatcher.DispatchHandler {
   readonly #agent: Agent;
   readonly #request: PeerRequest;
@@ -121,7 +121,7 @@ class Post implements Dispatcher.DispatchHandler {
   #isSecond = false;
   /** Whether the first attempt got as far as a connection. */
   #isRepeated = false;
-  /** Of the attempt that has a connection. */
+  /** Set once the current attempt has a connection. */
   #controller: Dispatcher.DispatchController | undefined;
   #status = 0;
   #headers: IncomingHttpHeaders = {};
@@ -143,7 +143,7 @@ class Post implements Dispatcher.DispatchHandler {
     this.#timer = setTimeout(() => this.#giveUp(words), timeoutMs);
   }
 
-  /** A base URL may have a path of its own, before which a proxy tells nodes apart. */
+  /** The base URL may include a path, which lets a proxy route to several nodes. */
   start(): void {
     const { url, path, headers, body } = this.#request;
     const { origin, pathname } = new URL(url + path);
@@ -151,7 +151,7 @@ class Post implements Dispatcher.DispatchHandler {
   }
 
   onRequestStart(controller: Dispatcher.DispatchController): void {
-    // It has waited for a connection until its time was over: thrown here, it is not sent.
+    // The call timed out while queued for a connection. Throwing here prevents sending it.
     if (this.#isOver) throw new Error('the request was canceled');
     this.#controller = controller;
   }
@@ -177,7 +177,7 @@ class Post implements Dispatcher.DispatchHandler {
 
   onResponseError(_: unknown, { code = '', message }: NodeJS.ErrnoException): void {
     if (this.#isOver) return;
-    // The other side may close a kept connection just when it is used: that is no refusal.
+    // The peer may close an idle connection just as we reuse it, so retry once.
     if (!this.#isSecond && this.#status === 0 && BROKEN.includes(code)) {
       this.#isSecond = true;
       this.#isRepeated = this.#isSent;
@@ -201,7 +201,7 @@ class Post implements Dispatcher.DispatchHandler {
     if (this.#end()) this.#reject(new NoAnswer(words, this.#isSent));
   }
 
-  /** False when it has ended before. */
+  /** Returns false if the call has already ended. */
   #end(): boolean {
     if (this.#isOver) return false;
     this.#isOver = true;

@@ -1,15 +1,15 @@
-// Bodies of the gossip paths: bytes, with caps of their own. Invariant: nothing beyond a cap is
-// kept, and what all callers together, or one of them, have under way is bounded too.
+// Reads request bodies on the gossip paths. Limits the size of each body, the total bytes in
+// flight, and the bytes and requests in flight per address.
 
 import type { IncomingMessage } from 'node:http';
 
 export type BodyFault = 'too large' | 'busy' | 'gone';
 
 export interface IntakeLimits {
-  /** Bytes of bodies that are arriving or at work, of all callers and of one address. */
+  /** Bytes of bodies being received or processed, in total and per address. */
   readonly bytes: number;
   readonly bytesOfOne: number;
-  /** Requests under way from one address: each costs something even when its body is empty. */
+  /** Requests in flight per address. Even one with an empty body has a cost. */
   readonly requestsOfOne: number;
 }
 
@@ -25,7 +25,6 @@ interface Load {
   requests: number;
 }
 
-/** Counts what is under way. */
 export class Intake {
   readonly #limits: IntakeLimits;
   readonly #loads = new Map<string, Load>();
@@ -36,8 +35,8 @@ export class Intake {
   }
 
   /**
-   * Collects a body and hands it to `work`; what it took counts until that is done. Answers with a
-   * fault when there is no body to work on; `gone` when nobody waits for an answer.
+   * Reads a body and passes it to `work`. It counts toward the limits until `work` finishes.
+   * Returns a BodyFault if the body cannot be read; `gone` means that the caller disconnected.
    */
   async take<T>(
     message: IncomingMessage,

@@ -1,6 +1,6 @@
-// Asking a running node what a new one has to have in common with it, and whoever answers in its
-// place. Invariant: one bounded call that changes nothing there; what is told is used only if a holder
-// of the CA's key has said it.
+// Fetches the shared settings that a joining node needs from a running one, and diagnoses the
+// failure if something else responds. The request changes nothing on that node, and the response is
+// used only if it comes from a holder of the CA key.
 
 import { NODE_ID_HEADER } from '../../io/channel/channel.ts';
 import { concludeEnquiry, makeEnquiry } from '../../io/channel/join-config.ts';
@@ -20,11 +20,11 @@ const SAME_MACHINE =
   'that node is on this machine, and two nodes cannot share ports; ' +
   'run this command on the new machine';
 
-/** Every version knows it, and answers 405 to a POST without a word in its log. */
+/** Every version serves this path, and returns 405 for a POST without logging it. */
 const KNOWN_PATH = '/admin/gossip/status';
 
 export interface Enquired extends Way {
-  /** Undefined when the node is too old to know the question. */
+  /** Undefined if the node is too old to support the request. */
   readonly told: Told | undefined;
 }
 
@@ -56,7 +56,7 @@ export async function enquire(url: string, clusterSecret: Uint8Array): Promise<E
   }
 }
 
-/** Undefined when it is not clear that a node has said it. */
+/** Explains an error response. Undefined if it did not clearly come from an Akamu node. */
 function refusalIn({ status, headers, body }: PeerResponse): string | undefined {
   if (status === 200) return undefined;
   const words = printable(body.toString('utf8', 0, 200).split('\n', 1)[0]!);
@@ -72,7 +72,7 @@ function toldIn(url: string, read: () => unknown): Told {
     const areIds = told.cas.every(({ id }) => checkFormat('ca-id', id) === undefined);
     if (areIds && Array.isArray(told.urls) && typeof told.settings === 'object') return told;
   } catch {
-    // Told below.
+    // Reported below.
   }
   throw new OperatorError(`${url}: the response is not from a node of this CA`);
 }

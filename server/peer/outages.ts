@@ -1,10 +1,9 @@
-// Members that do not answer: said once when one goes, and once when it is back.
-// Invariant: a line for each change, whatever is asked of a member meanwhile. Never here: when it is
-// asked again, which the core decides.
+// Logs when a member becomes unreachable and when it recovers. It writes one line per change,
+// however many calls fail in between. The core decides when to retry.
 
 import type { Notices } from './peer-log.ts';
 
-/** A node that is only started anew is back before it has failed so often, which takes seconds. */
+/** This many failures take several seconds, so a quick restart is not reported. */
 const FAILURES = 5;
 
 interface Absence {
@@ -34,7 +33,7 @@ export class Absences {
     if (failures >= FAILURES) this.#notices.say('info', 'peer is reachable again', url);
   }
 
-  /** Of others nothing is remembered. */
+  /** Forgets peers that are not in `members`. */
   keep(members: ReadonlySet<string>): void {
     for (const peer of this.#absent.keys()) if (!members.has(peer)) this.#absent.delete(peer);
   }

@@ -1,15 +1,15 @@
-// The paths at which nodes call each other on the admin listener, and what each call may cost.
-// Invariant: both sides go by this one table.
+// The peer endpoints on the admin listener, with their size limits and timeouts. The client and the
+// server share this table.
 
 import { FAST_BYTES, FAST_TYPE, INTRODUCTION_TYPE, SEALED_TYPE } from '../../io/channel/channel.ts';
 
 interface GossipPath {
   readonly path: string;
-  /** Media type of the body and of its answer. */
+  /** Media type of the request and the response. */
   readonly type: string;
-  /** Largest body and answer; nothing of ACME's max_body_bytes. */
+  /** Maximum size of the request and the response, independent of ACME's max_body_bytes. */
   readonly maxBytes: number;
-  /** From the call to the last byte of the answer. */
+  /** Covers the whole call, up to the last byte of the response. */
   readonly timeoutMs: number;
 }
 
@@ -20,28 +20,28 @@ export function isPeerPath(path: string): boolean {
 }
 
 export const GOSSIP_PATHS: Readonly<Record<GossipPathName, GossipPath>> = {
-  /** Exchange records. */
+  /** Sealed sync. */
   sync: {
     path: '/admin/gossip/sync',
     type: SEALED_TYPE,
     maxBytes: 16 * 1024 * 1024,
     timeoutMs: 20_000,
   },
-  /** What is short and hurries: spend a nonce for a client, exchange what was just written. */
+  /** Short, latency-sensitive calls, such as nonce redemption and syncing recent writes. */
   fast: {
     path: '/admin/gossip/fast',
     type: FAST_TYPE,
     maxBytes: FAST_BYTES,
     timeoutMs: 3_000,
   },
-  /** Become known: two keys and a proof. */
+  /** The handshake. */
   identity: {
     path: '/admin/gossip/identity',
     type: INTRODUCTION_TYPE,
     maxBytes: 64 * 1024,
     timeoutMs: 10_000,
   },
-  /** Hear what a new node has to have in common with the others. */
+  /** The shared settings, for a joining node. */
   settings: {
     path: '/admin/gossip/settings',
     type: FAST_TYPE,

@@ -1,5 +1,5 @@
-// What the log says about peers and about whoever else can reach a listener, held to a pace.
-// Invariant: the next line of a subject says how many were left out.
+// Rate-limited logging about peers and anything else that can reach a listener. Each line reports
+// how many like it were suppressed since the previous one.
 
 import type { EffectOf } from '../../core/contract/effect.ts';
 import type { Log, LogFields } from '../../io/log.ts';
@@ -7,7 +7,7 @@ import { type Pace, Paced } from './rate-limited-log.ts';
 
 type Level = 'error' | 'warn' | 'info';
 
-/** Subjects are reasons times peers. */
+/** A subject is a combination of message and peer. */
 export const LOG_PACE: Pace = { burst: 5, pauseMs: 12_000, subjects: 1_024 };
 
 export class Notices {
@@ -22,7 +22,7 @@ export class Notices {
     this.#paced = new Paced(LOG_PACE, nowMs);
   }
 
-  /** `line` may begin with its target, as operators' pages quote it. */
+  /** `line` may start with its log target, as it is quoted in the docs. */
   say(level: Level, line: string, peer: string | undefined, fields: LogFields = {}): void {
     const message = line.startsWith(`${this.#target}: `)
       ? line.slice(this.#target.length + 2)
@@ -34,7 +34,7 @@ export class Notices {
   }
 }
 
-/** What is said of a peer is held to a pace: a peer that lies can have it said at every message. */
+/** Logs a line from the core. Lines about a peer are rate-limited, as it could flood the log. */
 export function say(log: Log, notices: Notices, line: Omit<EffectOf<'log'>, 'kind'>): void {
   const { level, target, message, fields } = line;
   const { peer, ...rest } = fields as LogFields;

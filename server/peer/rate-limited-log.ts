@@ -1,27 +1,26 @@
-// Lines of a log held to a pace: whoever can connect can bring them about, and must neither fill the disk
-// with them nor hide others among them.
-// Invariant: everything is counted; lines of one subject come no faster than the pace, and each is told how
-// many there were since the one before.
+// Rate limiting for log lines that remote clients can trigger, so that they can neither fill the
+// disk nor drown out other lines. Each subject has a token bucket. Every event is counted, and each
+// line is given the number of events since the previous one.
 
 export interface Pace {
-  /** Lines of one subject that may come at once, and how long until one more may. */
+  /** How many lines per subject may be written at once, and the time to earn one more. */
   readonly burst: number;
   readonly pauseMs: number;
-  /** The pause is twice as long after each line, up to this; absent: it stays as it is. */
+  /** If set, the pause doubles after each line, up to this limit. */
   readonly longestMs?: number;
-  /** Subjects told apart. Beyond them one is counted for all the others. */
+  /** Maximum number of distinct subjects. Any others share one bucket. */
   readonly subjects: number;
 }
 
-/** Writes the line about as many as there were. */
+/** Writes one line that covers `count` events. */
 type Write = (count: number) => void;
 
 interface Tally {
-  /** Lines that may come now, and since when the next one is waited for. */
+  /** Tokens left, and when the wait for the next one began. */
   readonly left: number;
   readonly sinceMs: number;
   readonly pauseMs: number;
-  /** Since the last line. */
+  /** Events since the last line. */
   readonly count: number;
   readonly write: Write;
 }
@@ -30,7 +29,7 @@ export class Paced {
   readonly #pace: Pace;
   readonly #nowMs: () => number;
   readonly #tallies = new Map<string, Tally>();
-  /** When room is made again for other subjects. */
+  /** The earliest time for the next sweep of idle subjects. */
   #roomMs = Number.NEGATIVE_INFINITY;
 
   /** `nowMs`: a monotonic clock. */
@@ -43,7 +42,7 @@ export class Paced {
     return this.#tallies.size === 0;
   }
 
-  /** Counts one; true when its line is written now. */
+  /** Counts an event. Returns true if its line was written now. */
   add(wanted: string, write: Write): boolean {
     const { burst } = this.#pace;
     const isKnown = this.#tallies.has(wanted) || this.#hasRoom();
@@ -53,7 +52,7 @@ export class Paced {
     return this.#tell(subject, { ...before, count: before.count + 1, write });
   }
 
-  /** Writes what was counted and is due, and forgets what is over. */
+  /** Writes the pending lines that are due, and drops idle subjects. */
   tell(): void {
     const { burst, pauseMs, longestMs = pauseMs } = this.#pace;
     for (const [subject, tally] of this.#tallies) {
@@ -64,7 +63,7 @@ export class Paced {
     }
   }
 
-  /** Writes all that was counted. */
+  /** Flushes all pending lines. */
   close(): void {
     for (const { count, write } of this.#tallies.values()) if (count > 0) write(count);
     this.#tallies.clear();
@@ -95,7 +94,7 @@ export class Paced {
     const { burst } = this.#pace;
     const nowMs = this.#nowMs();
     const more = left === burst ? 0 : Math.floor((nowMs - sinceMs) / pauseMs);
-    // While nothing is waited for, no time counts.
+    // A full bucket accumulates no time.
     if (left + more >= burst) return { left: burst, sinceMs: nowMs };
     return { left: left + more, sinceMs: sinceMs + more * pauseMs };
   }

@@ -1,5 +1,5 @@
-// What messages cost: `node dist/io/channel/testing/measure.js`. Prints, for pages of several sizes,
-// bytes and milliseconds of each step, and the time of a redemption there and back.
+// Benchmarks the channel: `node dist/io/channel/testing/measure.js`. Prints the size and the time
+// to seal and open deltas of several sizes, and the round-trip time of a nonce redemption.
 
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { toBase64, toBase64Url } from '../../../core/lib/bytes.ts';
@@ -41,7 +41,7 @@ async function main(): Promise<void> {
 interface Costs {
   readonly sealMs: number;
   readonly openMs: number;
-  /** Of the whole process less its threads' waiting: what the main thread itself spent. */
+  /** Time that the main thread was busy, excluding waits for the worker threads. */
   readonly mainMs: number;
   readonly bytes: number;
 }
@@ -93,7 +93,7 @@ async function reportRedemptions(alice: Channel, bob: Channel): Promise<void> {
   console.log(`redemption there and back: ${us.toFixed(0)} µs in all, ${bytes} bytes`);
 }
 
-/** As issuances leave them: authorizations, orders and certificates in equal parts. */
+/** Records like those from issuance: equal numbers of authorizations, orders and certificates. */
 function recordsOf(count: number): readonly Json[] {
   const origin = `${id(20)}.01a2b3c4`;
   const accounts = Array.from({ length: 20 }, () => id(20));

@@ -1,4 +1,4 @@
-// Channels of nodes that know each other, for tests of what they say. `end` closes all of them.
+// Test fixtures: channels of nodes that know each other. `end` closes them all.
 
 import { randomBytes } from 'node:crypto';
 import * as assert from 'uvu/assert';
@@ -24,13 +24,13 @@ export const CALL: FastCall = { kind: 'redeem', nonces: ['nonce'], ask: 1 };
 /** The wall clock of all channels. */
 export const clock: { ms: number } = { ms: NOW };
 const opened: Channel[] = [];
-/** Closes them, and sets the clock back. */
+/** Closes the open channels and resets the clock. */
 export async function end(): Promise<void> {
   clock.ms = NOW;
   await Promise.all(opened.splice(0).map((channel) => channel.close()));
 }
 
-/** Two members that have spoken with each other. */
+/** Two members that have completed one sync. */
 export async function pair(): Promise<[alice: Channel, bob: Channel]> {
   const [alice, bob] = pairOfStrangers();
   alice.heardBoot(bob.node, bob.boot);
