@@ -1,6 +1,6 @@
-// Carries out the faults of a plan. Invariant: each fault ends when its time is over or when the
-// world heals, whichever is first, and after healing nothing of it is left but what it did to the
-// disks. Never here: which faults a seed has (plan/faults.ts).
+// Injects the faults of a plan (plan/faults.ts chooses them). Each fault ends when its duration is
+// up or when the simulation heals, whichever comes first. After healing, only the effects on disks
+// remain.
 
 import type { Timer } from './lib/queue.ts';
 import type {
@@ -18,7 +18,7 @@ import type { DiskExchange } from './world/observation.ts';
 import { reloaded } from './world/profiles.ts';
 import { withoutLimits } from './world/rules.ts';
 
-/** A crash at a boundary that is not reached by then happens between two events. */
+/** If a crash's boundary is not reached within this time, the crash happens between events. */
 const BOUNDARY_PATIENCE_US = 2_000_000;
 
 export class Faults {
@@ -30,7 +30,7 @@ export class Faults {
     this.#world = world;
   }
 
-  /** Puts a decision on the queue, with what has to be done before it. */
+  /** Schedules a fault and, for a restore, the backup that precedes it. */
   schedule(decision: Fault): void {
     if (decision.kind === 'restore') {
       this.#world.schedule(decision.backupUs, () => {
@@ -40,7 +40,7 @@ export class Faults {
     this.#world.schedule(decision.atUs, () => this.#begin(decision));
   }
 
-  /** Ends everything: all nodes run, all clocks are right, all disks and links are good; no limits. */
+  /** Ends all faults: restarts nodes, repairs clocks, disks and links, and lifts policy limits. */
   heal(): void {
     for (const timer of this.#ends) timer.cancel();
     this.#ends.clear();
@@ -61,7 +61,7 @@ export class Faults {
     }
   }
 
-  /** The log says that two nodes have one set of keys: somebody makes the copy its own. */
+  /** Models an operator who notices two nodes sharing keys and gives the clone its own id. */
   #endClone(machine: Machine): void {
     const own = this.#world.nodeName(machine.index);
     if (machine.id === own) return;
@@ -145,7 +145,7 @@ export class Faults {
       case 'clone': {
         const source = this.#world.nodes[decision.source]!;
         this.#exchange(machine, Disk.of(source.disk.image()), 'cloned', nowUs, decision.downUs);
-        // Its keys are in the database, so it runs under the id of the other.
+        // The node keys are in the database, so the clone runs under the source's id.
         machine.id = source.id;
         return;
       }
@@ -174,7 +174,7 @@ export class Faults {
     });
   }
 
-  /** Somebody stops the machine, puts in another disk and starts it again. */
+  /** Stops the machine, swaps its disk and schedules a restart. */
   #exchange(machine: Machine, disk: Disk, how: DiskExchange, ofUs: number, downUs: number): void {
     machine.crash();
     machine.replaceDisk(disk, how, ofUs);

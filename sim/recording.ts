@@ -1,7 +1,6 @@
-// Replays a capsule: the node that was recorded, made anew, gets the same inputs at the same clock
-// readings and must want the same effects.
-// Invariant: keyed functions answer what was recorded, in the order of the calls, so a replay needs
-// no key; all other functions are the production's own.
+// Replays a recording: a fresh node gets the same inputs and clock readings, and must produce the
+// same effects. Keyed primitives return their recorded results in call order, so replay needs no
+// keys. All other primitives are the production ones.
 
 import type { Effect } from '../core/contract/effect.ts';
 import type { Input } from '../core/contract/input.ts';
@@ -9,7 +8,7 @@ import type { Primitives } from '../core/contract/primitives.ts';
 import type { Now } from '../core/lib/time.ts';
 import { Node, type NodeOptions } from '../core/node.ts';
 
-/** A step of the recording; without an end when the process died in it or was cut off. */
+/** One recorded step. `end` is undefined if the process died in it or the file is truncated. */
 export interface CapsuleStep {
   readonly now: Now;
   readonly input: Input;
@@ -27,10 +26,10 @@ export interface CapsuleReplay {
   readonly divergence: { readonly step: number; readonly story: readonly string[] } | undefined;
 }
 
-/** Thrown by a keyed function that the recording has no result for. */
+/** Thrown by a keyed primitive when the recording has no result left for it. */
 class Unrecorded extends Error {}
 
-/** Replays steps one by one; `seen` gets each with the effects it had. */
+/** Replays the steps in order, and calls `seen` with each step and its effects. */
 export function replayCapsule(
   making: Omit<NodeOptions, 'primitives'>,
   steps: Iterable<CapsuleStep>,
@@ -78,7 +77,7 @@ function attempt(act: () => readonly Effect[]): readonly Effect[] | string {
   }
 }
 
-/** In what a step differs from its recording; empty when in nothing that was recorded. */
+/** Describes how a replayed step differs from its recording. Empty if they match. */
 function differences(
   { end, keyed, input }: CapsuleStep,
   outcome: readonly Effect[] | string,

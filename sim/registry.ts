@@ -1,5 +1,5 @@
-// Who takes part in a run by default, and what a seed is planned with: the lists to add to.
-// Invariant: the order is part of the trace; append only.
+// The default planners, actors and checkers of a run. Their order affects the trace, so only append
+// to these lists.
 
 import { clients } from './actor/client.ts';
 import { planClients } from './actor/client-plan.ts';
@@ -30,8 +30,8 @@ export const PLANNERS: readonly Planner[] = [
 export const ACTORS: readonly ActorFactory[] = [clients, operators];
 
 /**
- * Situations a swarm must reach, when it has so many seeds. Each comes about in one world of twelve
- * at least, so a swarm that misses one has lost it: one in thousands does so by chance.
+ * Marks that a swarm of at least REQUIRED_MARKS_SEEDS seeds must hit. Each occurs in one run in
+ * twelve or more, so a miss means lost coverage: by chance, only one swarm in thousands misses.
  */
 export const REQUIRED_MARKS: readonly MarkName[] = [
   'records merged from a peer',
@@ -67,7 +67,7 @@ export const REQUIRED_MARKS: readonly MarkName[] = [
 ];
 export const REQUIRED_MARKS_SEEDS = 100;
 
-/** The plan of a seed with everything that takes part by default. */
+/** The plan for a seed, using the default planners. */
 export function defaultPlan(seed: number, overrides: Partial<Options> = {}): Plan {
   return planOf(seed, overrides, PLANNERS);
 }

@@ -1,7 +1,6 @@
-// A run: carries a plan out from its first event to its verdict. First the safety phase with all
-// that the plan decides; then everything heals, and within a bound all actors must have finished
-// and all checkers must find the world settled.
-// Invariant: the result is a function of the plan and of who looks on.
+// Runs a plan to its verdict. The safety phase executes the plan's decisions. Then all faults heal,
+// and within a time limit every actor must finish and every checker must find the cluster settled.
+// The result depends only on the plan and the setup.
 
 import { assert } from '../core/lib/assert.ts';
 import type { CheckerFactory, Violation } from './check/checker.ts';
@@ -17,22 +16,22 @@ import { soundBuild } from './world/build.ts';
 import type { Build } from './world/environment.ts';
 import type { Actor, ActorFactory } from './world/world.ts';
 
-/** Who takes part in a run and who looks on. */
+/** The actors, checkers and observers of a run. */
 export interface Setup {
   readonly actors: readonly ActorFactory[];
   readonly checkers: readonly CheckerFactory[];
   readonly traceSink?: TraceSink;
-  /** The real thing, for the option `realCrypto`. */
+  /** Supplies real cryptography for the `realCrypto` option. */
   readonly realCrypto?: () => SimCrypto;
-  /** Exchanges parts of the build for defective ones. */
+  /** Replaces parts of the build with mutants. */
   readonly build?: (sound: Build) => Build;
-  /** Stops after so many events, to look at what led there. */
+  /** Stops after this many events. */
   readonly maxEvents?: number;
-  /** Stops after so many violations. */
+  /** Stops after this many violations. */
   readonly maxViolations?: number;
 }
 
-/** How often the liveness phase looks whether it is over. */
+/** How often the liveness phase checks whether everything has settled. */
 const LOOK_US: number = SECOND / 2;
 const FAULTS: ReadonlySet<Decision['kind']> = new Set<Fault['kind']>([
   'crash',
@@ -90,7 +89,7 @@ function cryptoOf({ options }: Plan, { realCrypto }: Setup): SimCrypto {
   return realCrypto();
 }
 
-/** A decision goes to the faults or to the actor that knows its kind. */
+/** Schedules a decision as a fault, or with the actor that handles its kind. */
 function place(
   world: Simulation,
   faults: Faults,
@@ -105,7 +104,7 @@ function place(
   if (actor !== undefined) world.schedule(decision.atUs, () => actor.perform(decision));
 }
 
-/** Runs the healed world until nobody waits for anything, or the bound is over. */
+/** Runs the healed cluster until it settles, or reports a liveness violation at `boundUs`. */
 function settle(
   world: Simulation,
   recorder: Recorder,
@@ -127,12 +126,12 @@ function settle(
   }
 }
 
-/** Looks no further than to the first that waits. */
+/** Stops at the first unsettled node, actor or checker. */
 function isSettled(world: Simulation, recorder: Recorder): boolean {
   return unsettled(world, recorder).next().done === true;
 }
 
-/** Who still waits for something, and for what. */
+/** Yields each node, actor or checker that has not settled, with the reason. */
 function* unsettled(
   world: Simulation,
   recorder: Recorder,
@@ -151,7 +150,7 @@ function* unsettled(
   }
 }
 
-/** Some certificates wait for an entry in the log, which stands still once its voters forgot too much. */
+/** Excuses orders that wait on an issuance log stalled because voters lost too much state. */
 function isForLog(world: Simulation, reason: string): boolean {
   return reason.includes('finalize') && keepersOf(world).length > 0 && !canGrow(world);
 }

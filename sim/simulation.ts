@@ -1,6 +1,6 @@
-// A world in operation: it owns time, machines, network and actors, and is what they see of each
-// other. Invariant: nothing happens but through its queue. Never here: what a plan contains
-// (plan/plan.ts), how long a run goes on (run.ts), which faults do what (faults.ts).
+// A running simulation: owns virtual time, the machines, the network and the actors, and connects
+// them. Everything happens through its event queue. See plan/plan.ts for plans, run.ts for the
+// phases of a run and faults.ts for fault injection.
 
 import type { Command, WebRequest } from '../core/contract/input.ts';
 import { type KeyedHash, keyedHash } from '../core/crdt/digest.ts';
@@ -27,7 +27,7 @@ import type { Actor, Internet, OpenRequest, World } from './world/world.ts';
 const SKEW = stream('clock.skew');
 const DRIFT = stream('clock.drift');
 const UPTIME = stream('clock.uptime');
-/** A supervisor starts a process that ended by itself. */
+/** The delay before a supervisor restarts a process that exited. */
 const RESTART_US: number = 2 * SECOND;
 
 interface OpenCall {
@@ -50,7 +50,7 @@ export class Simulation implements World, Environment {
   readonly hash: KeyedHash;
   readonly nodes: readonly Machine[];
   phase: Phase = 'safety';
-  /** What the core threw, when it did. */
+  /** Set if the core threw. */
   failure:
     | { readonly node: number; readonly occasion: string; readonly error: unknown }
     | undefined;
@@ -58,9 +58,9 @@ export class Simulation implements World, Environment {
   readonly #recorder: Recorder;
   readonly #calls = new Map<number, OpenCall>();
   readonly #commands = new Map<number, (reply: Reply) => void>();
-  /** When a machine that is down is started, whoever asks for it last. */
+  /** The pending start of each machine. The latest request wins. */
   readonly #starts = new Map<number, Timer>();
-  /** Removed from the cluster for good. */
+  /** Nodes that were permanently removed from the cluster. */
   readonly #retired = new Set<number>();
   #lastCall = 0;
 
@@ -99,7 +99,7 @@ export class Simulation implements World, Environment {
     return this.#actors;
   }
 
-  /** The actors come once, when the world is there. */
+  /** Starts the simulation. Called once, since the actors need the simulation to exist first. */
   begin(actors: readonly Actor[]): void {
     this.#actors = actors;
     const { archive, nodes } = this.options;
@@ -186,7 +186,7 @@ export class Simulation implements World, Environment {
     else this.#reply(message);
   }
 
-  /** Starts a machine after a while, unless somebody starts it before. */
+  /** Starts a machine after a delay, unless it is already up by then. */
   startLater(node: number, delayUs: number): void {
     this.#starts.get(node)?.cancel();
     const timer = this.queue.add(this.nowUs + delayUs, () => {
@@ -234,7 +234,7 @@ export class Simulation implements World, Environment {
     this.startLater(node, downUs > 0 ? downUs : RESTART_US);
   }
 
-  /** An operator speaks to an admin listener. */
+  /** Sends an operator's request to a node's admin listener. */
   #tell(
     client: number,
     node: number,

@@ -1,7 +1,6 @@
-// Clocks of one machine in virtual time: a wall clock and a monotonic one, each with its own offset
-// and drift, that faults can turn. Times of the world are whole microseconds since its beginning.
-// Invariant: the monotonic clock never goes back; arithmetic is exact for centuries.
-// Never here: when something happens (queue.ts).
+// A simulated machine's wall clock and monotonic clock, each with an offset and a drift that faults
+// can change. Simulation time is in whole microseconds since the start of the run. The monotonic
+// clock never goes backward, and the arithmetic is exact for centuries.
 
 import type { Now } from '../../core/lib/time.ts';
 
@@ -10,13 +9,13 @@ export const SECOND = 1_000_000;
 export const MINUTE: number = 60 * SECOND;
 export const HOUR: number = 60 * MINUTE;
 
-/** What a right wall clock shows when the world begins, Unix milliseconds. */
+/** The correct wall-clock time at the start of a run, Unix ms. */
 export const EPOCH_MS = 1_800_000_000_000;
 
-/** Parts per million by which a clock runs fast; -1,000,000 stands still. */
+/** How fast a clock runs, in parts per million. At -1,000,000 it is stopped. */
 export type Ppm = number;
 
-/** Something that goes at its own rate. */
+/** A clock's value at `atUs`, and its drift since then. */
 interface Rate {
   atUs: number;
   valueUs: number;
@@ -41,13 +40,13 @@ export class NodeClock {
     };
   }
 
-  /** Turns the wall clock, either way. */
+  /** Steps the wall clock forward or backward. */
   jumpWall(atUs: number, byUs: number): void {
     settle(this.#wall, atUs);
     this.#wall.valueUs += byUs;
   }
 
-  /** Lets the monotonic clock leap, forwards only. */
+  /** Steps the monotonic clock, forward only. */
   jumpMono(atUs: number, byUs: number): void {
     settle(this.#mono, atUs);
     this.#mono.valueUs += Math.max(0, byUs);
@@ -60,7 +59,7 @@ export class NodeClock {
     this.#mono.ppm = monoPpm;
   }
 
-  /** The machine is suspended: its monotonic clock stands still until `resume`. */
+  /** Stops the monotonic clock until `resume`, as suspending a machine does. */
   suspend(atUs: number): void {
     settle(this.#mono, atUs);
     this.#monoPpm = this.#mono.ppm;
@@ -73,18 +72,18 @@ export class NodeClock {
     this.#mono.ppm = this.#monoPpm;
   }
 
-  /** The wall clock is right again, both run at the right speed. */
+  /** Corrects the wall clock and removes all drift. */
   heal(atUs: number): void {
     this.drift(atUs, 0, 0);
     this.#wall.valueUs = atUs;
   }
 
-  /** World time at which the monotonic clock will show `monoMs` unless it is turned before. */
+  /** The simulation time at which the monotonic clock reaches `monoMs`, at its current rate. */
   whenMono(atUs: number, monoMs: number): number {
     const missingUs = monoMs * MS - valueAt(this.#mono, atUs);
     if (missingUs <= 0) return atUs;
     const rate = SECOND + this.#mono.ppm;
-    // A clock that stands still is looked at again in a second.
+    // If the clock is stopped, check again in a second.
     if (rate <= 0) return atUs + SECOND;
     const seconds = Math.floor(missingUs / rate);
     const rest = missingUs % rate;

@@ -1,8 +1,7 @@
-// The cryptography of a simulated world: what nodes are handed as primitives, and what clients and
-// the CA make with it. Cheap and deterministic, but failing as the real thing does: a signature is
-// a keyed hash of message and key, so a forged or damaged one is refused.
-// Invariant: everything is a function of its arguments. Never here: real cryptography (sim/cli
-// injects it with --real-crypto), secrets worth keeping.
+// Fake cryptography for the simulator: the nodes' primitives, and the keys, CSRs and certificates
+// of clients and the CA. It is cheap, deterministic and insecure, but fails like the real thing: a
+// signature is a keyed hash of the message, so a forged or corrupted one is rejected. With
+// --real-crypto, sim/cli injects real cryptography instead.
 
 import type { AttestationQuestion, AttestedKey } from '../../core/contract/attestation.ts';
 import type { Identifier } from '../../core/contract/identifier.ts';
@@ -32,13 +31,13 @@ export interface SimKey {
   readonly jwk: Jwk;
   readonly thumbprint: string;
   readonly spkiHash: string;
-  /** What a CSR says of it, where that is something else than usual. */
+  /** The key type that a CSR reports, if not the default. */
   readonly keyType?: string;
   /** Signs the ASCII `message`. */
   sign(message: string): Uint8Array;
 }
 
-/** A revocation list as it is to be signed. */
+/** The contents of a CRL to sign. */
 export interface ListOrder {
   readonly ca: string;
   readonly number: number;
@@ -48,23 +47,23 @@ export interface ListOrder {
   readonly revoked: readonly string[];
 }
 
-/** The name of the how-manieth key of a client. */
+/** The name of a client's `count`-th key. */
 export function clientKey(client: number, count: number): string {
   return `client-${client}-key-${count}`;
 }
 
 export interface SimCrypto {
   readonly primitives: Primitives;
-  /** The key pair of a name: always the same one. */
+  /** The same name always gives the same key pair. */
   newKey(name: string): SimKey;
   /** A CSR as base64url, for these names and signed with this key. */
   encodeCsr(names: readonly Identifier[], key: SimKey): string;
-  /** The CA: a pure function of the request. */
+  /** Issues a certificate, as a pure function of the request. */
   issue(request: IssueRequest): IssueResult;
   buildCrl(order: ListOrder): Uint8Array;
 }
 
-/** What tells one use of the hash from another. */
+/** Domain separation for the hash. */
 const SALT = {
   sha: 1,
   mac: 2,
@@ -107,7 +106,7 @@ const PRIMITIVES: Primitives = {
   readAttestation: readToken,
 };
 
-/** What a device of this world says: its name, its key, and what it was asked. */
+/** A simulated device attestation: the device's name, its key and the challenge. */
 export interface DeviceToken {
   readonly device: string;
   readonly spkiHash: string;
@@ -119,7 +118,7 @@ export function encodeToken(token: DeviceToken): string {
   return toBase64Url(toUtf8(JSON.stringify(token)));
 }
 
-/** Devices do not lie, so it counts if it is of the right one and for this challenge. */
+/** Simulated devices are honest, so only the device name and the challenge are checked. */
 export function readToken(question: AttestationQuestion): Reading<AttestedKey> {
   const reading = readPlain(question.object, 'device');
   if (!reading.ok) return reading;
@@ -129,7 +128,7 @@ export function readToken(question: AttestationQuestion): Reading<AttestedKey> {
   return { ok: true, value: { format: 'step', spkiHash } };
 }
 
-/** A tag over all of it, and the content under a mask that depends on the tag. */
+/** A tag over the context and content, then the content masked with a hash of the tag. */
 function seal(key: Uint8Array, context: string, content: Uint8Array): Uint8Array {
   const tag = keyedDigest(key, `${context} ${toHex(content)}`, SALT.seal);
   const sealed = new Uint8Array(TAG + content.length);
@@ -157,7 +156,7 @@ function newKey(name: string): SimKey {
   return { alg: 'ES256', jwk, thumbprint, spkiHash, sign: (message) => signatureOf(x, message) };
 }
 
-/** An elliptic key whose coordinates belong together, as a point on the curve would be. */
+/** Accepts an EC key whose `y` is derived from `x`, which stands in for the on-curve check. */
 function readKey(input: unknown): Reading<KeyFacts> {
   if (typeof input !== 'object' || input === null) return bad('the key is not an object');
   const { kty, crv, x, y } = input as { readonly [member: string]: unknown };
@@ -172,7 +171,7 @@ function factsOf(jwk: Jwk): KeyFacts {
   return { thumbprint, spkiHash: toBase64Url(digestOf(text, SALT.spki)), jwk };
 }
 
-/** 64 bytes, as ES256 has them. */
+/** 64 bytes, like an ES256 signature. */
 function signatureOf(x: string, message: string): Uint8Array {
   return stretch(keyedDigest(toUtf8(x), message, SALT.signature), 64);
 }
@@ -182,7 +181,7 @@ function issue(request: IssueRequest, validityMs: number): IssueResult {
   if (!reading.ok) return { ok: false, problem: 'badCSR', detail: reading.reason };
   const { spkiHash } = reading.value as CsrFacts;
   const bytes = digestOf(`${request.order} ${request.csr}`, SALT.serial).slice(0, 16);
-  // An INTEGER has no byte too many at its beginning.
+  // Avoid a leading zero byte, which a DER INTEGER would drop.
   bytes[0]! |= 1;
   const serial = toHex(bytes);
   const { ca, order, identifiers, notBeforeMs, terms } = request;

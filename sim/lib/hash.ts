@@ -1,12 +1,11 @@
-// Two cheap hashes in 32-bit integer arithmetic: a digest of 256 bits (from 128 bits of state) that
-// stands in for SHA-256 and HMAC, and the running hash of a trace.
-// Invariant: a string counts as its UTF-8, so text and bytes of one content have one digest.
-// Never here: security. Nobody in the simulator looks for collisions.
+// Two fast, non-cryptographic hashes in 32-bit integer arithmetic: a 256-bit digest (from 128 bits
+// of state) that stands in for SHA-256 and HMAC, and the running hash of a trace. The digest of a
+// string equals that of its UTF-8 bytes.
 
 import { toUtf8 } from '../../core/lib/bytes.ts';
 import type { Json } from '../../core/lib/json.ts';
 
-/** 32 bytes; `salt` separates uses. */
+/** Returns 32 bytes. `salt` provides domain separation. */
 export function digestOf(data: Uint8Array | string, salt: number): Uint8Array {
   const state = new Int32Array(4);
   state.set([salt ^ 0x243f6a88, salt + 0x13198a2e, ~salt ^ 0x03707344, salt ^ 0x299f31d0]);
@@ -15,7 +14,6 @@ export function digestOf(data: Uint8Array | string, salt: number): Uint8Array {
   return squeeze(state);
 }
 
-/** A digest over a key and data. */
 export function keyedDigest(key: Uint8Array, data: Uint8Array | string, salt: number): Uint8Array {
   const inner = digestOf(key, salt ^ 0x36363636);
   return digestOf(data, (inner[0]! << 24) ^ (inner[5]! << 16) ^ (inner[9]! << 8) ^ inner[14]!);
@@ -36,7 +34,7 @@ function absorbBytes(state: Int32Array, bytes: Uint8Array): void {
   absorb(state, bytes.length);
 }
 
-/** False when the text is not ASCII; then the state is spoilt. */
+/** Returns false if the text is not ASCII, in which case the state must be discarded. */
 function absorbAscii(state: Int32Array, text: string): boolean {
   const whole = text.length & ~3;
   let seen = 0;
@@ -86,7 +84,7 @@ function squeeze(state: Int32Array): Uint8Array {
   return out;
 }
 
-/** Grows with everything that is put in, in order; 64 bits. */
+/** An incremental, order-sensitive 64-bit hash. */
 export class RunningHash {
   #low = 0x6a09e667;
   #high = 0xbb67ae85 | 0;
@@ -102,7 +100,7 @@ export class RunningHash {
     let low = this.#low ^ length;
     let high = this.#high;
     for (let i = 0; i < length; i += 2) {
-      // Two UTF-16 units at a time; of the unit beyond an odd end nothing is left.
+      // Two UTF-16 code units at a time. Past the end, NaN shifts to 0.
       const code = value.charCodeAt(i) | (value.charCodeAt(i + 1) << 16);
       low = Math.imul(low ^ code, 0x01000193);
       high = Math.imul(high + code, 0x9e3779b1) ^ (low >>> 15);
@@ -117,7 +115,7 @@ export class RunningHash {
     for (const byte of value) this.#word(byte);
   }
 
-  /** Members in the order they were made, which is the same in every run. */
+  /** Hashes members in insertion order, which is the same in every run. */
   json(value: Json): void {
     if (typeof value === 'string') this.text(value);
     else if (typeof value === 'number') this.number(value);
@@ -134,12 +132,12 @@ export class RunningHash {
     }
   }
 
-  /** 32 bits of what has been put in so far. */
+  /** 32 bits of the current hash. */
   get word(): number {
     return (this.#high ^ (this.#low >>> 16)) >>> 0;
   }
 
-  /** What has been put in so far, as 16 hexadecimal digits. */
+  /** The current hash as 16 hex digits. */
   hex(): string {
     const hex = (word: number): string => (word >>> 0).toString(16).padStart(8, '0');
     return hex(this.#high ^ (this.#low >>> 16)) + hex(this.#low ^ Math.imul(this.#high, 31));

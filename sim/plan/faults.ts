@@ -1,26 +1,26 @@
-// Which faults a seed has: for each kind and each machine a sequence of moments, from the rates of
-// the options. Invariant: the draws of a fault depend on its kind, its machine and its number only,
-// so other rates or fewer machines leave it as it is. Never here: what faults do (sim/faults.ts).
+// Generates a seed's faults: a sequence of times per kind and machine, at the rates in the options.
+// A fault's random draws depend only on its kind, machine and index, so changing other rates or
+// removing machines does not affect it. sim/faults.ts injects the faults.
 
 import { HOUR, MS, SECOND } from '../lib/clock.ts';
 import { type Draws, type Sequence, stream } from '../lib/prng.ts';
 import type { Options } from './options.ts';
 import type { Fault } from './plan.ts';
 
-/** Makes one fault at a moment of an entity. */
+/** Creates one fault at `atUs` for a node or the cluster. */
 type Make = (draw: Sequence, atUs: number, entity: number, options: Options) => Fault;
 
 interface Kind {
   readonly name: string;
   readonly rate: keyof Options;
-  /** One sequence for each machine, or one for the cluster, if it has two machines at least. */
+  /** One sequence per node, or one for the cluster (only if it has at least two nodes). */
   readonly each: 'node' | 'cluster';
-  /** Machines that are spared. */
+  /** Selects the nodes that are exempt. */
   readonly spares?: (node: number, options: Options) => boolean;
   readonly make: Make;
 }
 
-/** Boundaries a crash may wait for: a busy request has about a dozen. */
+/** A crash waits for fewer boundaries than this. A busy request crosses about a dozen. */
 const BOUNDARIES = 24;
 const MAX_FAULTS = 100_000;
 
@@ -119,7 +119,6 @@ const KINDS: readonly Kind[] = [
   { name: 'link', rate: 'linkFaultsPerHour', each: 'cluster', make: makeLink },
 ];
 
-/** All faults of a seed. */
 export function planFaults(draws: Draws, options: Options): readonly Fault[] {
   const endUs = options.safetySecs * SECOND;
   return KINDS.flatMap((kind) => {
@@ -138,7 +137,7 @@ export function planFaults(draws: Draws, options: Options): readonly Fault[] {
   });
 }
 
-/** Moments with exponential gaps of this mean, before the end. */
+/** Times before `endUs`, separated by exponentially distributed gaps with mean `meanUs`. */
 export function momentsOf(
   draws: Draws,
   name: string,
@@ -156,7 +155,7 @@ export function momentsOf(
   return moments;
 }
 
-/** A fault lasts a tenth of a second at least. */
+/** A fault lasts at least a tenth of a second. */
 function lengthUs(draw: Sequence, { faultSecs }: Options): number {
   return SECOND / 10 + draw.exponential(faultSecs * SECOND);
 }
@@ -173,7 +172,7 @@ function makeClock(draw: Sequence, atUs: number, node: number, options: Options)
     case 1:
       return { ...still, ...even, monoByUs: draw.between(1, 600 * SECOND) };
     case 2:
-      // The wall clock stands still.
+      // The wall clock stops.
       return { ...still, wallPpm: -SECOND, monoPpm: 0 };
     default: {
       const ppm = draw.pick([-500_000, -20_000, 20_000, 1_000_000]);
@@ -185,7 +184,7 @@ function makeClock(draw: Sequence, atUs: number, node: number, options: Options)
 function makePartition(draw: Sequence, atUs: number, _: number, options: Options): Fault {
   const order = shuffled(draw, options.nodes);
   const split = draw.between(1, options.nodes - 1);
-  // A partial cut leaves out machines that still reach both sides.
+  // In a partial partition, some machines can still reach both sides.
   const rest = order.slice(split);
   const to = draw.chance(300_000) ? rest.slice(0, draw.between(1, rest.length)) : rest;
   const bothWays = draw.chance(700_000);

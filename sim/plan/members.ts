@@ -1,13 +1,12 @@
-// Who joins the cluster of a seed in the middle of a run, and who is removed from it for good.
-// Invariant: node 0 is there from the beginning to the end, so everybody has somebody to call, and
-// two nodes are left at least.
+// Plans which nodes join and which are permanently removed during a run. Node 0 stays throughout,
+// so every node has a peer to contact, and removals leave at least two nodes.
 
 import { SECOND } from '../lib/clock.ts';
 import { type Draws, stream } from '../lib/prng.ts';
 import type { Options } from './options.ts';
 import type { Decision, Planner } from './plan.ts';
 
-/** Liars are the last nodes; two honest ones are left at least, or there is nobody to lie to. */
+/** The highest-numbered nodes are Byzantine, but at least two stay honest to be checked. */
 export function isLiar(index: number, { nodes, liars }: Pick<Options, 'nodes' | 'liars'>): boolean {
   return index < nodes && index >= Math.max(2, nodes - liars);
 }
@@ -17,7 +16,7 @@ const WHO = stream('members.who');
 const WHEN = stream('members.when');
 const RETURN = stream('members.return');
 
-/** Joiners are the last honest nodes. */
+/** The highest-numbered honest nodes are the ones that join later. */
 export function isJoiner(
   index: number,
   options: Pick<Options, 'nodes' | 'liars' | 'joins'>,
@@ -54,7 +53,7 @@ function planRemovals(draws: Draws, options: Options, first: number): readonly D
   return decisions;
 }
 
-/** A moment between two percentages of the safety phase. */
+/** A random time between `from` and `to` percent of the safety phase. */
 function partOf(
   { safetySecs }: Options,
   draws: Draws,

@@ -1,10 +1,9 @@
-// Every setting of a run: name, default, bounds and what a swarm picks from, in one table. A seed
-// that is not told otherwise takes its settings from the swarm column, so that each seed lives in
-// another world and whole kinds of faults are missing from some.
-// Invariant: all values are whole numbers within their bounds; a resolved set names every option.
+// The simulator's options: name, default, bounds and swarm values. Unless overridden, each seed
+// draws its options from the swarm values, so seeds run under different conditions and some omit
+// whole kinds of faults. All values are integers within their bounds.
 //
-// Legend: `swarm` is the list a seed picks from (repeat a value to make it likelier); switches are
-// 0 or 1; probabilities are in millionths (Ppm); rates are per hour of virtual time.
+// `swarm` lists the values to draw from (repeat one to make it more likely). Switches are 0 or 1,
+// probabilities are in parts per million (Ppm), and rates are per hour of virtual time.
 
 import { Draws, stream } from '../lib/prng.ts';
 
@@ -357,18 +356,18 @@ export const OPTION_NAMES: readonly OptionName[] = Object.keys(OPTIONS) as Optio
 
 const PICK = stream('options');
 
-/** The table without its literal types. */
+/** An option's entry, without its literal types. */
 export function optionSpec(name: OptionName): OptionSpec {
   return OPTIONS[name];
 }
 
-/** Records that a flow leaves behind, and versions of them that are met on the way. */
+/** Records that one flow creates, counting the intermediate versions that get synced. */
 const RECORDS_PER_FLOW = 8;
 const MAX_SETTLE_SECS = 100_000;
 
 /**
- * The settings of a seed: overrides first, then what the swarm column gives this seed. It has as long
- * to settle as its world needs.
+ * The options for a seed: overrides, then swarm values, then defaults. Unless overridden,
+ * `livenessSecs` is extended to the time that the cluster needs to settle.
  */
 export function resolve(seed: number, overrides: Partial<Options> = {}): Options {
   const draws = new Draws(seed);
@@ -385,8 +384,8 @@ export function resolve(seed: number, overrides: Partial<Options> = {}): Options
 }
 
 /**
- * A node that has lost its disk fetches everything anew, page by page, and a message that is lost costs
- * a timeout: twice what that takes where pages are small, links slow and clients many.
+ * Allows twice the estimated time for a node that lost its disk to refetch everything, delta by
+ * delta, with a timeout per lost message. Small deltas, slow links and many clients add up.
  */
 function settleSecs(options: Options): number {
   const { clients, flowsPerHour, safetySecs, pageRecords, lossPpm } = options;
@@ -398,13 +397,13 @@ function settleSecs(options: Options): number {
   return Math.max(options.livenessSecs, Math.min(Math.ceil(2 * fetchSecs), MAX_SETTLE_SECS));
 }
 
-/** Every option at its default: a quiet world, for tests and scenarios. */
+/** Default options, which inject no faults. For tests and scenarios. */
 export function quiet(overrides: Partial<Options> = {}): Options {
   const pairs = OPTION_NAMES.map((name) => [name, overrides[name] ?? optionSpec(name).default]);
   return Object.fromEntries(pairs) as Options;
 }
 
-/** Why these options cannot be used, or undefined. */
+/** Returns an error message if the options are invalid. */
 export function refuseOptions(options: Partial<Options>): string | undefined {
   for (const [name, value] of Object.entries(options)) {
     if (!Object.hasOwn(OPTIONS, name)) return `there is no option ${name}`;
@@ -416,7 +415,7 @@ export function refuseOptions(options: Partial<Options>): string | undefined {
   return undefined;
 }
 
-/** `name=value` of every option, in the order of the table. */
+/** Formats every option as `name=value`, in table order. */
 export function optionsText(options: Options): string {
   return OPTION_NAMES.map((name) => `${name}=${options[name]}`).join(' ');
 }

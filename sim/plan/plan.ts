@@ -1,10 +1,9 @@
-// What is going to be done to a world: its options and an explicit list of decisions, by time. A
-// seed yields a plan; the world carries a plan out; taking a decision out of the list takes that
-// event out of the run and shifts no other. A scenario file is a plan written down.
-// Invariant: plain JSON data. What the plan does not say (how long each message travels) is keyed
-// by the seed. Never here: how decisions are carried out (sim/faults.ts, actors).
+// A plan: the options of a run and an explicit, time-ordered list of decisions, as plain JSON. A
+// seed generates a plan, and a scenario file spells one out. Removing a decision removes that event
+// without shifting any other. Whatever the plan leaves open, such as message latency, is derived
+// from the seed. sim/faults.ts and the actors execute the decisions.
 //
-// Legend: times and lengths in whole virtual microseconds; nodes and clients count from 0.
+// Times and durations are whole virtual microseconds. Nodes and clients are numbered from 0.
 
 import type { Json } from '../../core/lib/json.ts';
 import { SECOND } from '../lib/clock.ts';
@@ -32,28 +31,28 @@ interface On extends At {
   readonly node: number;
 }
 interface Span extends At {
-  /** How long it lasts; what heals everything at the end of the safety phase ends it sooner. */
+  /** The duration, cut short by the healing at the end of the safety phase. */
   readonly forUs: number;
 }
 
-/** The process dies. `boundary`: at the n-th effect or sync boundary it crosses after `atUs`. */
+/** The process crashes at the `boundary`-th effect or sync boundary after `atUs`. */
 export interface CrashDecision extends On {
   readonly kind: 'crash';
   readonly boundary: number;
-  /** Counts only boundaries at which a change is not durable yet, or what it led to not visible. */
+  /** Count only boundaries where a change is not yet durable or its effects not yet visible. */
   readonly unsynced?: boolean;
-  /** Until it is started again. */
+  /** Time until the restart. */
   readonly downUs: number;
 }
 
-/** The process stands still: no input is taken, timers are late, connections stay open. */
+/** The process freezes: it takes no input and timers fire late, but connections stay open. */
 export interface PauseDecision extends On, Span {
   readonly kind: 'pause';
-  /** A suspended machine: its monotonic clock stands still as well. */
+  /** The whole machine is suspended, so its monotonic clock stops too. */
   readonly suspend: boolean;
 }
 
-/** Turns the clocks of a machine; drift lasts `forUs`, jumps stay. */
+/** Changes a machine's clocks. Drift lasts for `forUs`; jumps persist. */
 export interface ClockDecision extends On, Span {
   readonly kind: 'clock';
   readonly wallByUs: number;
@@ -69,20 +68,20 @@ export interface DiskDecision extends On, Span {
   readonly fails: boolean;
 }
 
-/** A backup taken at `backupUs` is put back at `atUs`. */
+/** Restores, at `atUs`, a backup taken at `backupUs`. */
 export interface RestoreDecision extends On {
   readonly kind: 'restore';
   readonly backupUs: number;
   readonly downUs: number;
 }
 
-/** The node comes back with nothing. */
+/** The node restarts with an empty disk. */
 export interface EmptyDecision extends On {
   readonly kind: 'empty';
   readonly downUs: number;
 }
 
-/** The node comes back without one of its records, and has to count anew what it holds. */
+/** The node restarts with one record missing, and has to scrub its store. */
 export interface DamageDecision extends On {
   readonly kind: 'damage';
   /** A record kind, `any`, or `internal` for the kinds that clients never see. */
@@ -92,14 +91,14 @@ export interface DamageDecision extends On {
   readonly downUs: number;
 }
 
-/** The node comes back with a copy of what `source` has durable then, its identity included. */
+/** The node restarts with a copy of the durable state of `source`, including its identity. */
 export interface CloneDecision extends On {
   readonly kind: 'clone';
   readonly source: number;
   readonly downUs: number;
 }
 
-/** Nothing passes from a node of `from` to one of `to`; `bothWays` as well the other way. */
+/** Blocks messages from `from` to `to`, and also the reverse if `bothWays` is set. */
 export interface PartitionDecision extends Span {
   readonly kind: 'partition';
   readonly from: readonly number[];
@@ -107,7 +106,7 @@ export interface PartitionDecision extends Span {
   readonly bothWays: boolean;
 }
 
-/** A bad link in one direction: replaces the options of the same names while it lasts. */
+/** Degrades one direction of a link, temporarily overriding the options of the same names. */
 export interface LinkDecision extends Span {
   readonly kind: 'link';
   readonly from: number;
@@ -124,12 +123,12 @@ export interface ReloadDecision extends On {
   readonly policy: { readonly [member: string]: Json };
 }
 
-/** The node starts for the first time, knowing one of the others. */
+/** The node starts for the first time, configured with one peer. */
 export interface JoinDecision extends On {
   readonly kind: 'join';
 }
 
-/** A node that was removed for good is started again with what it had. */
+/** A permanently removed node restarts with its old data. */
 export interface ReturnDecision extends On {
   readonly kind: 'return';
 }
@@ -149,7 +148,7 @@ export type Fault =
   | LinkDecision
   | ReloadDecision;
 
-/** Something an ACME client does; the actor that knows `operation` reads `with`. */
+/** An ACME client's action. `with` holds the arguments of `operation`. */
 export interface ClientDecision extends At {
   readonly kind: 'client';
   readonly client: number;
@@ -157,7 +156,7 @@ export interface ClientDecision extends At {
   readonly with: { readonly [member: string]: Json };
 }
 
-/** Something an operator does at a node. */
+/** An operator's action at a node. */
 export interface OperatorDecision extends On {
   readonly kind: 'operator';
   readonly operation: string;
@@ -169,14 +168,13 @@ export type Decision = Fault | ClientDecision | OperatorDecision;
 export interface Plan {
   readonly seed: number;
   readonly options: Options;
-  /** By `atUs`; decisions of one moment happen in this order. */
+  /** Sorted by `atUs`. Simultaneous decisions run in list order. */
   readonly decisions: readonly Decision[];
 }
 
-/** Draws the decisions of one concern. */
+/** Generates one category of decisions. */
 export type Planner = (draws: Draws, options: Options) => readonly Decision[];
 
-/** The plan of a seed. */
 export function planOf(
   seed: number,
   overrides: Partial<Options>,
@@ -188,17 +186,17 @@ export function planOf(
   return { seed, options, decisions: sorted(decisions) };
 }
 
-/** By time; the order of one moment stays. */
+/** A stable sort by time. */
 export function sorted(decisions: readonly Decision[]): readonly Decision[] {
   return [...decisions].sort((a, b) => a.atUs - b.atUs);
 }
 
-/** False for what is set for the end of the safety phase or later: by then all is over. */
+/** False for decisions at or after the end of the safety phase, which never run. */
 export function happens({ atUs }: Decision, { safetySecs }: Pick<Options, 'safetySecs'>): boolean {
   return atUs < safetySecs * SECOND;
 }
 
-/** When a decision is over: with its length or down time. */
+/** When a decision ends, including its duration or downtime. */
 export function endUs(decision: Decision): number {
   if ('forUs' in decision) return decision.atUs + decision.forUs;
   if ('downUs' in decision) return decision.atUs + decision.downUs;

@@ -1,12 +1,11 @@
-// A decision in words, for traces, pages and reports; and lengths of time as people write them
-// (`1m30s`), both ways.
-// Invariant: `durationUs(durationText(x))` is x. Never here: files (sim/scenario/scenario.ts).
+// Describes decisions for traces, HTML pages and reports, and formats and parses durations such as
+// `1m30s`. `durationUs(durationText(x))` equals x.
 
 import { unreachable } from '../../core/lib/assert.ts';
 import type { Decision } from './plan.ts';
 import { endpointName } from './plan.ts';
 
-/** Who it concerns, what is done, and how. */
+/** A decision's subject, action and parameters. */
 export interface DecisionText {
   readonly who: string;
   readonly what: string;
@@ -22,7 +21,7 @@ const UNITS: readonly (readonly [name: string, us: number])[] = [
   ['us', 1],
 ];
 
-/** Whole microseconds as `1h30m`, `250ms`, `-1d`; nothing is rounded. */
+/** Formats whole microseconds exactly, as in `1h30m`, `250ms` or `-1d`. */
 export function durationText(us: number): string {
   if (us === 0) return '0s';
   let rest = Math.abs(us);
@@ -34,7 +33,7 @@ export function durationText(us: number): string {
   return (us < 0 ? '-' : '') + parts.join('');
 }
 
-/** The length that a text like `1h30m` says, or undefined when it says none. */
+/** Parses a duration such as `1h30m`. Returns undefined if it is invalid. */
 export function durationUs(text: string): number | undefined {
   const match = /^(-?)((?:\d+(?:d|h|ms|us|m|s))+)$/.exec(text);
   if (match === null) return undefined;

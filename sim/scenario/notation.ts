@@ -1,7 +1,6 @@
-// How members of decisions are written in a scenario file: lengths of time, nodes, clients, counts,
-// names. Each notation reads what TOML gave and writes what it read.
-// Invariant: reading what was written gives the same value, and a refusal says what would be right.
-// Never here: which members there are (verbs.ts, operations.ts).
+// The value types of scenario files: durations, nodes, clients, counts, names and so on. Each
+// notation parses a TOML value and writes it back without loss, and its errors say what is
+// expected. verbs.ts and operations.ts define which member uses which notation.
 
 import { CHALLENGE_TYPES } from '../../core/contract/validation.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
@@ -10,7 +9,6 @@ import { isRevocationReason, REVOCATION_REASONS } from '../../core/object/revoca
 import { CLIENTS, type Endpoint } from '../plan/plan.ts';
 import { durationText, durationUs } from '../plan/text.ts';
 
-/** A value as TOML has it. */
 export type TomlValue =
   | string
   | number
@@ -18,19 +16,19 @@ export type TomlValue =
   | readonly TomlValue[]
   | { readonly [name: string]: TomlValue };
 
-/** Nodes and clients there are to name. */
+/** How many nodes and clients a scenario can refer to. */
 export interface WorldSize {
   readonly nodes: number;
   readonly clients: number;
 }
 
-/** How a kind of member is read and written; `read` throws BadMember. */
+/** Parses and formats one type of value. `read` throws BadMember. */
 export interface Notation {
   read(value: unknown, world: WorldSize): Json;
   write(value: Json): TomlValue;
 }
 
-/** A member that cannot be used: what is wrong, and what would be right. */
+/** An invalid value. The message says what is expected. */
 class BadMember extends Error {
   override readonly name = 'BadMember';
 }
@@ -39,7 +37,7 @@ export const NODE: Notation = asIs((value, { nodes }) => numberedBelow(value, no
 export const CLIENT: Notation = asIs((value, { clients }) => {
   return numberedBelow(value, clients, 'client');
 });
-/** A node that others are left without. */
+/** A node to remove. Requires at least one other node. */
 export const REMOVABLE: Notation = asIs((value, world) => {
   if (world.nodes > 1) return NODE.read(value, world);
   throw new BadMember('has no node to be removed by; raise options.nodes');
@@ -74,7 +72,7 @@ export const POLICY: Notation = asIs((value, world) => {
   }
   return given;
 });
-/** A code of RFC 5280 §5.3.1. */
+/** A revocation reason code (RFC 5280 §5.3.1). */
 export const REASON: Notation = asIs((value) => {
   const codes = Object.values(REVOCATION_REASONS).join(', ');
   return expect(isRevocationReason(value as Json), value as number, `one of ${codes}`);
@@ -120,7 +118,7 @@ export function oneOf(words: readonly string[]): Notation {
   });
 }
 
-/** Reads a member; `fail` gets what is wrong with it, and ends the reading. */
+/** Parses a value, and calls `fail` with the error message if it is invalid. */
 export function readAs(
   { read }: Notation,
   value: unknown,
@@ -135,13 +133,13 @@ export function readAs(
   }
 }
 
-/** `; did you mean pick?`, or nothing when no known name is near. */
+/** Returns a hint such as `; did you mean pick?`, or '' if no known name is close. */
 export function suggestion(word: string, known: readonly string[]): string {
   const close = nearest(word, known);
   return close === undefined ? '' : `; did you mean ${close}?`;
 }
 
-/** Stands in the file as it stands in the plan. */
+/** A notation whose values are the same in the file and in the plan. */
 function asIs(read: Notation['read']): Notation {
   return { read, write: (value) => value as TomlValue };
 }
@@ -171,7 +169,7 @@ function numberedBelow(value: unknown, count: number, noun: string): number {
   return expect(isGood, value as number, `a ${noun}: ${range}`);
 }
 
-/** At least one of them. */
+/** A non-empty list. */
 function listOf(notation: Notation): Notation {
   return asIs((value, world) => {
     const isList = Array.isArray(value) && value.length > 0;
@@ -181,14 +179,14 @@ function listOf(notation: Notation): Notation {
 
 function isIdentifier(value: unknown): boolean {
   if (!isJsonObject(value)) return false;
-  // RFC 9444: who would rather prove a domain, or wants to speak for all names below it, says so.
+  // RFC 9444: a client may ask to validate an ancestor domain, or to authorize subdomains.
   const { type, value: name, ancestorDomain = '', subdomainAuthAllowed = true, ...rest } = value;
   const isPlain = ['dns', 'email', 'ip'].includes(String(type)) && typeof name === 'string';
   const isWish = typeof ancestorDomain === 'string' && subdomainAuthAllowed === true;
   return isPlain && isWish && Object.keys(rest).length === 0;
 }
 
-/** A node by its number, a client as `"c3"`. */
+/** Parses an endpoint: a node's number, or a client such as `"c3"`. */
 function readEnd(value: unknown, world: WorldSize): Endpoint {
   const match = typeof value === 'string' ? /^c(\d+)$/.exec(value) : null;
   if (match === null) return numberedBelow(value, world.nodes, 'node');
@@ -199,7 +197,7 @@ function writeEnd(end: Endpoint): TomlValue {
   return end >= CLIENTS ? `c${end - CLIENTS}` : end;
 }
 
-/** What TOML and JSON both have; a date is to be written as text. */
+/** Converts TOML to JSON, rejecting dates and non-finite numbers. */
 function jsonOf(value: unknown): Json {
   if (Array.isArray(value)) return value.map(jsonOf);
   if (typeof value === 'string' || typeof value === 'boolean') return value;

@@ -1,6 +1,6 @@
-// What clients and operators of a scenario can be told to do: every operation with the members of
-// its `with`. One table serves reading, the README's list, and the messages about both.
-// Invariant: what is let through here can be carried out.
+// The client and operator operations that a scenario can use, with the members of their `with`
+// tables. This table drives parsing, error messages and the list in the README. Any operation that
+// passes validation can be executed.
 
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import { MISTAKES } from '../actor/client-certificate.ts';
@@ -26,7 +26,7 @@ import {
 
 interface OperationMember {
   readonly notation: Notation;
-  /** What it is taken for where it is left out. Absent: it must be given. */
+  /** The member is required if it has no default. */
   readonly default?: Json;
 }
 
@@ -54,7 +54,7 @@ const WISH: OperationMember = { notation: oneOf(['none', ...WISH_NAMES]), defaul
 const KEY: OperationMember = { notation: oneOf(KEYS), default: 'new' };
 const WHOSE: OperationMember = { notation: oneOf(['own', 'other', 'nobody']), default: 'own' };
 
-/** Who does it → operation → members of `with`. */
+/** Actor → operation → members of `with`. */
 export const OPERATIONS: {
   readonly [D in Doer]: { readonly [operation: string]: Operation };
 } = {
@@ -129,7 +129,7 @@ export const OPERATIONS: {
   },
 };
 
-/** Refuses an operation that nobody knows, and a `with` that it could not be carried out with. */
+/** Calls `fail` if the operation is unknown or its `with` table is invalid. */
 export function refuseOperation(
   doer: Doer,
   operation: string,

@@ -1,6 +1,5 @@
-// Carries a scenario out and says whether what came of it is what the file expects.
-// Invariant: nothing is expected in silence: every text of `shows`, the promise that breaks, the
-// golden trace.
+// Runs a scenario and checks the result against every expectation in its file: the verdict or
+// violated invariant, each text in `shows`, and the golden trace.
 
 import { unreachable } from '../../core/lib/assert.ts';
 import type { Result } from '../check/verdict.ts';
@@ -13,22 +12,22 @@ import type { PlanResult } from './shrink-search.ts';
 
 export interface Judged {
   readonly result: Result;
-  /** Why the scenario failed; undefined when all is as expected. */
+  /** Why the scenario failed. Undefined if it passed. */
   readonly complaint?: string;
-  /** The golden trace as it is now, when the scenario has one. */
+  /** This run's golden trace, if the scenario has one. */
   readonly golden?: Golden;
 }
 
-/** The promise that is broken when the core throws. */
+/** The invariant that is violated when the core throws. */
 export const THROWS = 'the core never throws';
 
-/** The promises a run broke, each once. */
+/** The distinct invariants that a run violated. */
 export function brokenPromises({ failure, violations }: Result): readonly string[] {
   const promises = violations.map(({ promise }) => promise);
   return [...new Set(failure === undefined ? promises : [THROWS, ...promises])];
 }
 
-/** What a search wants to know of a run. */
+/** Summarizes a run for the shrinker. */
 export function outcomeOf(result: Result): PlanResult {
   const isCrash = result.failure !== undefined;
   return {
@@ -38,7 +37,7 @@ export function outcomeOf(result: Result): PlanResult {
   };
 }
 
-/** Golden lines are for small scenarios that people read. */
+/** Golden lines are meant for scenarios that are small enough to read. */
 const MAX_GOLDEN_LINES = 200;
 
 export function judge(scenario: Scenario, cast: Setup): Judged {
@@ -62,7 +61,7 @@ export function judge(scenario: Scenario, cast: Setup): Judged {
   };
 }
 
-/** Listens for what the scenario says it shows. */
+/** Matches the trace against `shows`, and collects the golden lines. */
 class Telling {
   readonly #scenario: Scenario;
   readonly #kinds: ReadonlySet<string>;
@@ -83,7 +82,7 @@ class Telling {
     };
   }
 
-  /** What the trace was to show and did not, in its order. */
+  /** Reports the first text in `shows` that the trace did not contain in order. */
   missing(): string | undefined {
     const { shows } = this.#scenario;
     const text = shows[this.#shown];
@@ -111,13 +110,13 @@ class Telling {
   }
 }
 
-/** What `shows` is looked for in: who, kind, what and details, with single spaces. */
+/** The text that `shows` is matched against: who, kind, what and details, space-separated. */
 export function eventText(seen: Observation): string {
   const { who, what, details } = describe(seen);
   return [who, seen.kind, what, details].filter((part) => part !== '').join(' ');
 }
 
-/** A line without its number, so that it stays when something else is added. */
+/** A trace line without its event number, so that unrelated events do not change it. */
 function goldenLine(seen: Observation): string {
   const { who, what, details } = describe(seen);
   const head = `${timeText(seen.atUs).padStart(15)}  ${who.padEnd(4)}${seen.kind.padEnd(9)}`;

@@ -1,14 +1,14 @@
-// A scenario file: a plan written down, why it exists, and what must come of it. TOML in and out.
+// The scenario file format: a plan, its purpose and its expected outcome, in TOML.
 //
-//   why = "…"                      one sentence or more: what would be lost without this scenario
-//   seed = 7                       what the decisions leave open is keyed by it
-//   expect = "pass"                or: violates = "the promise that breaks"
-//   shows = ["n0 crash", "…"]      texts that lines of the trace must hold, in this order
+//   why = "…"                      what this scenario covers, in a sentence or more
+//   seed = 7                       determines whatever the decisions leave open
+//   expect = "pass"                or: violates = "the name of an invariant"
+//   shows = ["n0 crash", "…"]      texts that the trace must contain, in this order
 //   [options]                      those that differ from their defaults
-//   [golden] hash, kinds, lines    the trace as it was when somebody last looked
+//   [golden] hash, kinds, lines    the trace as last reviewed
 //   [[decisions]]                  at, do, and the members of the verb (verbs.ts)
 //
-// Invariant: reading what was written gives the same scenario; nothing unknown is let through.
+// Writing a scenario and reading it back gives the same scenario. Unknown keys are rejected.
 
 import { parse, TomlError } from 'smol-toml';
 import { unreachable } from '../../core/lib/assert.ts';
@@ -25,7 +25,7 @@ export type Expectation =
   | { readonly kind: 'pass' }
   | { readonly kind: 'violates'; readonly promise: string };
 
-/** The trace as it was; `--rewrite` renews it. */
+/** The expected trace. `--rewrite` updates it. */
 export interface Golden {
   readonly hash?: string;
   readonly lines?: { readonly kinds: readonly string[]; readonly text: string };
@@ -39,12 +39,12 @@ export interface Scenario {
   readonly golden?: Golden;
 }
 
-/** A scenario file that cannot be used: where, what, and what would be right. */
+/** An invalid scenario file. The message gives the location, the problem and the fix. */
 export class ScenarioError extends Error {
   override readonly name = 'ScenarioError';
 }
 
-/** Kinds of observations, for `golden.kinds`. */
+/** The observation kinds allowed in `golden.kinds`. */
 const KINDS: { readonly [K in ObservationKind]: true } = {
   start: true,
   step: true,
@@ -67,7 +67,7 @@ const KINDS: { readonly [K in ObservationKind]: true } = {
 const TOP = ['why', 'seed', 'expect', 'violates', 'shows', 'options', 'golden', 'decisions'];
 const GOLDEN = ['hash', 'kinds', 'lines'];
 
-/** Reads a file; throws ScenarioError. `file` is its name in messages. */
+/** Parses a scenario or throws ScenarioError. `file` is used in error messages. */
 export function readScenario(text: string, file: string): Scenario {
   const fail = (path: string, message: string): never => {
     throw new ScenarioError(`${file}:${lineOfKey(text, path)}: ${path} ${message}`);
@@ -100,7 +100,6 @@ export function readScenario(text: string, file: string): Scenario {
   };
 }
 
-/** The text of a file. */
 export function writeScenario({ why, plan, expectation, shows, golden }: Scenario): string {
   const head = [`why = ${tomlText(why)}`, `seed = ${plan.seed}`, expectationText(expectation)];
   if (shows.length > 0) head.push('shows = [', ...shows.map((text) => `  ${tomlText(text)},`), ']');
@@ -118,7 +117,7 @@ export function writeScenario({ why, plan, expectation, shows, golden }: Scenari
   return `${blocks.map((block) => block.join('\n')).join('\n\n')}\n`;
 }
 
-/** The text of a file with its `[golden]` renewed and everything else, comments too, as it was. */
+/** Replaces the `[golden]` table in a file's text, preserving the rest, including comments. */
 export function writeGolden(text: string, golden: Golden): string {
   const block = goldenLines(golden).join('\n');
   const at = text.search(/^\[golden\]$/m);
@@ -213,7 +212,7 @@ function textOf(value: unknown, path: string, fail: Fail): string {
   return typeof value === 'string' ? value : fail(path, 'must be a text in quotes');
 }
 
-/** The line on which a key such as `decisions[2].node` (or what it is in) stands, or the nearest above it; from 1. */
+/** The 1-based line of a key such as `decisions[2].node`, or else of its table's header. */
 function lineOfKey(text: string, path: string): number {
   const lines = text.split('\n');
   const [, table = '', index, name] = /^(\w+)(?:\[(\d+)\])?(?:\.(\w+))?/.exec(path) ?? [];
@@ -244,7 +243,7 @@ function goldenLines({ hash, lines }: Golden): string[] {
   if (hash !== undefined) block.push(`hash = ${tomlText(hash)}`);
   if (lines === undefined) return block;
   block.push(`kinds = ${tomlValue(lines.kinds)}`);
-  // A literal text shows the columns as they are; what it cannot hold is escaped.
+  // A literal string keeps the columns aligned. Fall back to escaping if it cannot hold the text.
   const isPlain = !lines.text.includes("'''") && !/[^\P{Cc}\n]/u.test(lines.text);
   block.push(`lines = ${isPlain ? `'''\n${lines.text}'''` : tomlText(lines.text)}`);
   return block;
@@ -261,7 +260,7 @@ function tomlValue(value: TomlValue): string {
   return members.length === 0 ? '{}' : `{ ${members.join(', ')} }`;
 }
 
-/** A basic string; TOML shares JSON's escapes but wants DEL escaped as well. */
+/** A TOML basic string: JSON's escapes, plus one for DEL. */
 function tomlText(text: string): string {
   return JSON.stringify(text).replaceAll('\x7f', '\\u007f');
 }

@@ -1,6 +1,5 @@
-// The ways in which a plan can become smaller, boldest first. Each tries its candidates on a search
-// and goes on from what was taken.
-// Invariant: every candidate is a valid plan of the same seed.
+// The shrinker's passes, most aggressive first. Each offers candidates to the search and continues
+// from any that is accepted. Every candidate is a valid plan with the same seed.
 
 import { unreachable } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
@@ -30,13 +29,13 @@ export const PASSES: readonly Pass[] = [
   simplifyContents,
 ];
 
-/** Options that say how big or how long a world is, and are shrunk by passes of their own. */
+/** Options for the size and length of a run, which `calmOptions` leaves alone. */
 const SIZES: ReadonlySet<OptionName> = new Set(['nodes', 'clients', 'safetySecs', 'livenessSecs']);
-/** Rates and lengths that only matter while a seed is planned. */
+/** Options that only affect how a plan is generated. */
 const PLANNED = /PerHour$|^faultSecs$/;
 const SHORTEST_FAULT_US = 1000;
 
-/** Nothing that comes after the break is needed. */
+/** Ends the safety phase earlier, since nothing after the violation is needed. */
 function endSooner(search: Search): void {
   const { plan, outcome } = search;
   const safetySecs = Math.max(1, Math.ceil(outcome.brokenAtUs / SECOND));
@@ -54,7 +53,7 @@ function dropKinds(search: Search): void {
   }
 }
 
-/** Takes out ever smaller runs of decisions, as long as it fails without them. */
+/** Removes ever smaller chunks of decisions while the plan still fails. */
 function dropDecisions(search: Search): void {
   let size = Math.ceil(search.plan.decisions.length / 2);
   while (size >= 1 && !search.isOver) {
@@ -82,21 +81,21 @@ function dropClients(search: Search): void {
   }
 }
 
-/** Sets options back to their defaults: all at once, or one by one. */
+/** Resets options to their defaults: all at once, or else one by one. */
 function calmOptions(search: Search): void {
   const planned = changed(search.plan).filter((name) => PLANNED.test(name));
   search.try(withOptions(search.plan, defaultsOf(planned)));
   const rest = changed(search.plan).filter((name) => !SIZES.has(name));
   if (rest.length > 0 && search.try(withOptions(search.plan, defaultsOf(rest)))) return;
   for (const name of rest) search.try(withOptions(search.plan, defaultsOf([name])));
-  // Fewer rounds are fewer steps.
+  // Fewer gossip rounds mean fewer events.
   for (const gossipIntervalMs of [60_000, 15_000, 5000]) {
     const isLonger = gossipIntervalMs > search.plan.options.gossipIntervalMs;
     if (isLonger && search.try(withOptions(search.plan, { gossipIntervalMs }))) return;
   }
 }
 
-/** Lets everything happen sooner: all of it, or what follows a wait. */
+/** Compresses the whole timeline, then shortens each gap between decisions. */
 function squeezeTime(search: Search): void {
   while (search.try(scaled(search.plan, 2)));
   for (let index = 0; index < search.plan.decisions.length && !search.isOver; index++) {
@@ -119,7 +118,7 @@ function shortenFaults(search: Search): void {
   }
 }
 
-/** Fewer names in an order, plainer members of a decision. */
+/** Simplifies each decision's members, for example to fewer names in an order. */
 function simplifyContents(search: Search): void {
   for (let index = 0; index < search.plan.decisions.length && !search.isOver; index++) {
     for (const simpler of simplerOnes(search.plan.decisions[index]!)) {
@@ -162,7 +161,7 @@ function simplerOnes(decision: Decision): readonly Decision[] {
   }
 }
 
-/** What an actor understands as well, but says less; nothing is left out, since it may be needed. */
+/** A simpler value of the same type. Members are never dropped, as they may be required. */
 function plainerOf(value: Json): Json | undefined {
   if (value === true) return false;
   if (typeof value === 'number' && value !== 0) return 0;
@@ -180,7 +179,7 @@ function shortened(decision: Decision, divisor: number): Decision | undefined {
   return downUs < decision.downUs ? { ...decision, downUs } : undefined;
 }
 
-/** Flows of one client, or faults of one kind. */
+/** Groups decisions by client and operation, or else by kind. */
 function nameOf(decision: Decision): string {
   if (decision.kind === 'client') return `client ${decision.client} ${decision.operation}`;
   return decision.kind;
@@ -215,7 +214,7 @@ function defaultsOf(names: readonly OptionName[]): Partial<Options> {
   return Object.fromEntries(names.map((name) => [name, optionSpec(name).default]));
 }
 
-/** Every moment and the end come `divisor` times sooner; what is done keeps its length. */
+/** Divides all start times and the safety phase by `divisor`. Durations are unchanged. */
 function scaled(plan: Plan, divisor: number): Plan {
   const decisions = plan.decisions.map((decision) => {
     return at(decision, Math.floor(decision.atUs / divisor), (us) => Math.floor(us / divisor));
@@ -224,7 +223,7 @@ function scaled(plan: Plan, divisor: number): Plan {
   return withOptions({ ...plan, decisions }, { safetySecs });
 }
 
-/** From this decision on, everything comes sooner. */
+/** Moves the decision at `index`, and all later ones, earlier by `byUs`. */
 function sooner(plan: Plan, index: number, byUs: number): Plan {
   const fromUs = plan.decisions[index]!.atUs;
   const shift = (us: number): number => (us >= fromUs ? us - byUs : us);
@@ -235,13 +234,13 @@ function sooner(plan: Plan, index: number, byUs: number): Plan {
   return withOptions({ ...plan, decisions }, { safetySecs });
 }
 
-/** The decision at another moment; the moment of a backup moves as `move` says. */
+/** Moves a decision to `atUs`. `move` maps the backup time of a restore. */
 function at(decision: Decision, atUs: number, move: (us: number) => number): Decision {
   if (decision.kind !== 'restore') return { ...decision, atUs };
   return { ...decision, atUs, backupUs: Math.min(atUs, move(decision.backupUs)) };
 }
 
-/** The plan without one client; those above it move down. */
+/** Removes a client and renumbers the higher ones. */
 function withoutClient(plan: Plan, gone: number): Plan {
   const decisions = plan.decisions.flatMap((decision): Decision[] => {
     if (decision.kind !== 'client') return endsWithout(decision, CLIENTS + gone);
@@ -251,7 +250,7 @@ function withoutClient(plan: Plan, gone: number): Plan {
   return withOptions({ ...plan, decisions }, { clients: plan.options.clients - 1 });
 }
 
-/** The plan without one node; those above it move down. */
+/** Removes a node and renumbers the higher ones. */
 function withoutNode(plan: Plan, gone: number): Plan {
   const decisions = plan.decisions.flatMap((decision): Decision[] => {
     if (!('node' in decision)) return endsWithout(decision, gone);
@@ -267,7 +266,7 @@ function withoutNode(plan: Plan, gone: number): Plan {
   return withOptions({ ...plan, decisions }, { nodes: plan.options.nodes - 1 });
 }
 
-/** What an operator wants, without one node; nothing when it is about that one. */
+/** Renumbers the nodes in an operator's decision, or drops it if it refers to `gone`. */
 function wantsWithout(decision: OperatorDecision, gone: number, left: number): Decision[] {
   if (decision.operation === 'remove' && left < 2) return [];
   const indexes = Object.entries(decision.with).filter(
@@ -278,7 +277,7 @@ function wantsWithout(decision: OperatorDecision, gone: number, left: number): D
   return [{ ...decision, with: { ...decision.with, ...Object.fromEntries(lower) } }];
 }
 
-/** A cut or a link without one of its ends; none when nothing is left to cut. */
+/** Removes an endpoint from a partition or link fault. Drops the fault if a side is empty. */
 function endsWithout(decision: Decision, gone: number): Decision[] {
   if (decision.kind === 'link') {
     const { from, to } = decision;
@@ -293,7 +292,7 @@ function endsWithout(decision: Decision, gone: number): Decision[] {
   return from.length === 0 || to.length === 0 ? [] : [{ ...decision, from, to }];
 }
 
-/** Nodes and clients are numbered apart. */
+/** Nodes and clients are numbered separately. */
 function belowEnd(end: number, gone: number): number {
   return end >= CLIENTS === gone >= CLIENTS ? below(end, gone) : end;
 }

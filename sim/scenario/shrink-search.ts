@@ -2,29 +2,28 @@
 
 import { happens, type Plan, sorted } from '../plan/plan.ts';
 
-/** What came of running a plan. */
+/** The outcome of running a plan. */
 export interface PlanResult {
-  /** The promises it broke. */
+  /** The invariants that it violated. */
   readonly promises: readonly string[];
   readonly events: number;
-  /** When the first of them broke. */
+  /** The time of the first violation. */
   readonly brokenAtUs: number;
 }
 
-/** Runs a plan; may stop after so many events. */
+/** Runs a plan, and may stop after `maxEvents`. */
 export type Attempt = (plan: Plan, maxEvents: number) => PlanResult;
 
 export interface ShrinkOptions {
-  /** Runs that may be made; the smallest plan found by then is the result. */
+  /** The budget of runs. When it is spent, the smallest plan so far is the result. */
   readonly maxRuns: number;
-  /** Is told of every step down. */
+  /** Called whenever a candidate is accepted. */
   readonly progress?: (state: { readonly runs: number; readonly events: number }) => void;
 }
 
-/** A candidate may take a little longer if it is simpler otherwise. */
+/** A candidate may take slightly more events if it is simpler in other ways. */
 const TOLERANCE = 1.02;
 
-/** The smallest failing plan so far, and the runs that are left to find a smaller one. */
 export class Search {
   readonly promise: string;
   readonly #attempt: Attempt;
@@ -64,7 +63,7 @@ export class Search {
     return this.#runs >= this.#options.maxRuns;
   }
 
-  /** Runs a candidate; takes it when it fails in the same way and is no longer. */
+  /** Runs a candidate, and accepts it if it fails the same way within the event limit. */
   try(candidate: Plan): boolean {
     const plan = tidied(candidate);
     const text = JSON.stringify(plan);
@@ -84,7 +83,7 @@ export class Search {
   }
 }
 
-/** By time, without what never happens: a scenario file may not say that. */
+/** Sorts the decisions and drops those that never run, which a scenario file would reject. */
 export function tidied(plan: Plan): Plan {
   const decisions = plan.decisions.filter((decision) => happens(decision, plan.options));
   return { ...plan, decisions: sorted(decisions) };

@@ -1,8 +1,8 @@
-// Makes a failing plan small while the same promise stays broken: delta debugging (Zeller and
-// Hildebrandt, 2002) over decisions, nodes, clients, time and options. Keyed randomness makes it
-// work: what is taken out shifts nothing else.
-// Invariant: the result breaks the promise, breaks none that the original kept, and takes no more
-// steps than the original. Never here: what a smaller plan is (shrink-passes.ts), running.
+// Shrinks a failing plan by delta debugging (Zeller and Hildebrandt, 2002) over decisions, nodes,
+// clients, time and options. This works because randomness is keyed: removing one thing shifts
+// nothing else. The result violates the same invariant, violates none that the original satisfied,
+// and each accepted candidate takes at most 2% more events than the one before. The passes are in
+// shrink-passes.ts.
 
 import type { Plan } from '../plan/plan.ts';
 import { type Scenario, writeScenario } from './scenario.ts';
@@ -17,7 +17,7 @@ export interface Shrunk {
   readonly eventsAfter: number;
 }
 
-/** Shrinks a plan that breaks a promise; undefined when it breaks none. */
+/** Returns undefined if the plan violates no invariant. */
 export function shrink(given: Plan, attempt: Attempt, options: ShrinkOptions): Shrunk | undefined {
   const plan = tidied(given);
   const outcome = attempt(plan, Number.POSITIVE_INFINITY);
@@ -37,7 +37,7 @@ export function shrink(given: Plan, attempt: Attempt, options: ShrinkOptions): S
   };
 }
 
-/** The text of a scenario file that shows what a shrunk plan shows; `why` is to be filled in. */
+/** Formats a shrunk plan as a scenario file, with a placeholder for `why`. */
 export function shrunkScenario({ plan, promise }: Shrunk): string {
   const scenario: Scenario = {
     why: 'TODO: say in a sentence how this comes about.',
@@ -55,7 +55,7 @@ export function shrunkText({ eventsBefore, eventsAfter, runs, plan }: Shrunk): s
   return `${eventsBefore} events became ${eventsAfter} (${percent} %) in ${runs} runs: ${world}`;
 }
 
-/** Changes whenever the plan does: passes are repeated until none of them helps. */
+/** A cheap fingerprint of the plan. The passes repeat until it stops changing. */
 function sizeOf({ plan }: Search): number {
   return JSON.stringify(plan).length * 1_000_003 + plan.decisions.length;
 }

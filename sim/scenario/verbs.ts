@@ -1,6 +1,6 @@
-// The verbs of scenario files: what each decision is called there, its members, their defaults, and
-// how a member is written. One table serves reading, writing and the README's legend.
-// Invariant: reading what was written gives the same decision.
+// The verbs of scenario files: each decision's name, members, defaults and notations. This table
+// drives parsing, writing and the reference in the README. Writing a decision and reading it back
+// gives the same decision.
 
 import { KINDS } from '../../core/crdt/schema.ts';
 import type { Json } from '../../core/lib/json.ts';
@@ -33,11 +33,11 @@ interface Member {
   /** Name in the file. */
   readonly called: string;
   readonly notation: Notation;
-  /** Absent: the member must be given. */
+  /** The member is required if it has no default. */
   readonly default?: Json;
 }
 
-/** Every member of every decision but what all have: one that is forgotten does not compile. */
+/** Covers every member except `kind` and `atUs`, so omitting one is a compile error. */
 type Table = {
   readonly [K in Decision['kind']]: {
     readonly [M in Exclude<keyof Extract<Decision, { kind: K }>, 'kind' | 'atUs'>]-?: Member;
@@ -51,7 +51,7 @@ const AT: Member = { called: 'at', notation: DURATION };
 const OPERATION: Member = { called: 'operation', notation: WORD };
 const WITH: Member = { called: 'with', notation: TABLE, default: {} };
 
-/** Verb → member of the decision → how it stands in a file, in this order. */
+/** Verb → decision member → its form in a file. Members are written in this order. */
 export const VERBS: Table = {
   crash: {
     node: ON,
@@ -107,7 +107,7 @@ export const VERBS: Table = {
 
 export type Verb = keyof Table;
 
-/** A member with its name in `Decision`, in the order they are written. */
+/** A member together with its property name in `Decision`. */
 export interface NamedMember extends Member {
   readonly as: string;
 }
@@ -121,7 +121,7 @@ export function isVerb(name: unknown): name is Verb {
   return typeof name === 'string' && Object.hasOwn(VERBS, name);
 }
 
-/** One table of `[[decisions]]`. `fail` gets the member that cannot be used, and ends the reading. */
+/** Parses one `[[decisions]]` table, and calls `fail` for the first invalid member. */
 export function readDecision(
   table: { readonly [name: string]: unknown },
   world: WorldSize,
@@ -155,7 +155,7 @@ export function readDecision(
   return decision;
 }
 
-/** The members of a decision as a table of a file; what has its default is left out. */
+/** Converts a decision to a TOML table, omitting default values. */
 export function writeDecision(decision: Decision): { readonly [name: string]: TomlValue } {
   const values = decision as unknown as { readonly [name: string]: Json };
   const pairs = membersOf(decision.kind).flatMap((member): [string, TomlValue][] => {

@@ -1,8 +1,7 @@
-// A run as a space-time diagram, as data: lanes, events, messages between lanes, faults as bands,
-// times when nodes were down, and broken promises. Built while the run goes on; columns instead of
-// objects and one pool of texts keep 100,000 events small enough for a page.
-// Invariant: plain JSON; what does not fit is counted, never dropped in silence.
-// Never here: how it looks (viewer/).
+// Builds the data for a run's space-time diagram as the run proceeds: lanes, events, messages,
+// fault bands, outages and violations. The result is plain JSON, which sim/viewer draws. Columnar
+// storage and a shared string pool keep 100,000 events small enough for one HTML page. Events that
+// do not fit are counted in `omitted`.
 
 import type { Violation } from '../check/checker.ts';
 import type { Result } from '../check/verdict.ts';
@@ -17,9 +16,9 @@ import type { TraceSink } from './recorder.ts';
 export interface Diagram {
   readonly title: string;
   readonly verdict: string;
-  /** Names and values to be read beside the picture. */
+  /** Name-value pairs shown next to the diagram. */
   readonly facts: readonly (readonly [name: string, value: string])[];
-  /** `n0` …, then `c0` …; an event of the world has lane -1. */
+  /** `n0` …, then `c0` …. Global events have lane -1. */
   readonly lanes: readonly string[];
   readonly nodeLanes: number;
   readonly endUs: number;
@@ -31,12 +30,12 @@ export interface Diagram {
   readonly bands: readonly Band[];
   readonly outages: readonly Outage[];
   readonly violations: readonly Violation[];
-  /** Events that were not kept because there were too many. */
+  /** The number of events dropped because there were too many. */
   readonly omitted: number;
 }
 
 export interface EventColumns {
-  /** Place in the trace, from 1. */
+  /** 1-based position in the trace. */
   readonly number: number[];
   readonly atUs: number[];
   readonly lane: number[];
@@ -54,11 +53,11 @@ export interface MessageColumns {
   readonly from: number[];
   readonly to: number[];
   readonly sentUs: number[];
-  /** -1: still under way at the end. */
+  /** -1 if the message was still in flight at the end. */
   readonly endUs: number[];
   /** Index into `FATES`. */
   readonly fate: number[];
-  /** 1: between nodes. */
+  /** 1 for messages between nodes. */
   readonly gossip: number[];
   readonly what: number[];
   readonly why: number[];
@@ -79,7 +78,7 @@ export interface Outage {
   readonly why: string;
 }
 
-/** Events kept in full; beyond it only those that tell the story. */
+/** After this many events, only the kinds in ALWAYS are kept. */
 const MAX_EVENTS = 200_000;
 const ALWAYS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
   ...(['start', 'crash', 'stop', 'disk', 'fault', 'phase', 'mark'] as const),
@@ -108,12 +107,11 @@ export class DiagramBuilder {
     this.#plan = plan;
   }
 
-  /** What the recorder of a run shows every event to. */
   get sink(): TraceSink {
     return (seen, index) => this.#observe(seen, index + 1);
   }
 
-  /** The diagram of a run that is over. */
+  /** Call once the run has ended. */
   finish(result: Result): Diagram {
     const { options, seed } = this.#plan;
     const end = result.virtualUs;
@@ -204,7 +202,7 @@ export class DiagramBuilder {
     row.why.push(this.#text(''));
   }
 
-  /** A copy that arrives later is a message of its own. */
+  /** Records a message's fate. A duplicate gets a row of its own. */
   #arrive(message: Message, atUs: number, fate: (typeof FATES)[number], why: string): void {
     let at = this.#rows.get(message.id);
     if (at === undefined) return;
@@ -238,7 +236,7 @@ export class DiagramBuilder {
     });
   }
 
-  /** Healing ends every fault, whatever its length was to be. */
+  /** Healing ends every fault, regardless of its planned duration. */
   #endBands(atUs: number): void {
     for (const [index, band] of this.#bands.entries()) {
       if (band.toUs > atUs) this.#bands[index] = { ...band, toUs: Math.max(band.fromUs, atUs) };
@@ -276,7 +274,7 @@ export class DiagramBuilder {
   }
 }
 
-/** Copies were added when they arrived; everything else is by the time it was sent. */
+/** Sorts the messages into send order, since duplicates were appended on arrival. */
 function byNumber(columns: MessageColumns): MessageColumns {
   const order = columns.number.map((number, row) => ({ number, row }));
   order.sort((a, b) => a.number - b.number || a.row - b.row);

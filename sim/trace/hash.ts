@@ -1,6 +1,6 @@
-// What of an observation enters the trace hash: everything that can differ between two runs of one
-// seed, without making text of it.
-// Invariant: total over the kinds, so a new kind cannot be forgotten.
+// Folds observations into the trace hash, covering whatever could differ between two runs of a seed
+// without the cost of formatting it. The switch over observation kinds is exhaustive, so a new kind
+// cannot be missed.
 
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { Input } from '../../core/contract/input.ts';
@@ -92,7 +92,7 @@ export function foldObservation(hash: RunningHash, seen: Observation): void {
   }
 }
 
-/** Inputs of clients and peers are hashed when they are sent; here it is enough to name them. */
+/** Messages from clients and peers are hashed when sent, so here they are only identified. */
 function foldInput(hash: RunningHash, input: Input): void {
   hash.text(labelOf(input.kind));
   switch (input.kind) {
@@ -169,7 +169,7 @@ function foldInput(hash: RunningHash, input: Input): void {
   }
 }
 
-/** Responses, asks and pages are hashed as messages, records when they are durable or lost. */
+/** Responses and sync payloads are hashed as messages, and records once durable or lost. */
 function foldEffect(hash: RunningHash, effect: Effect): void {
   hash.text(labelOf(effect.kind));
   switch (effect.kind) {
@@ -273,8 +273,8 @@ function foldContent(hash: RunningHash, content: Content): void {
 }
 
 /**
- * The fields of records are hashed where they become durable, and not on every way there; vectors
- * once, however often they are said.
+ * Skips record fields, which are hashed when they become durable rather than at every hop. Each
+ * version vector is hashed once, however often it is sent.
  */
 function foldMessage(hash: RunningHash, message: Json): void {
   if (!isJsonObject(message)) {
@@ -294,7 +294,7 @@ function foldMessage(hash: RunningHash, message: Json): void {
 const VECTORS: ReadonlySet<string> = new Set(['vector', 'base', 'floor']);
 const WORDS = new WeakMap<object, number>();
 
-/** 32 bits of a vector. */
+/** A cached 32-bit hash of a version vector. */
 function wordOf(vector: readonly Json[]): number {
   let word = WORDS.get(vector);
   if (word === undefined) {

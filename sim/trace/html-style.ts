@@ -1,6 +1,5 @@
-// The style of the page that shows a run. Colours are custom properties, once for light and once for
-// dark; the viewer's canvas reads the same ones.
-// Invariant: no fonts, images or addresses from elsewhere.
+// The stylesheet of the HTML trace page. Colors are custom properties with light and dark values,
+// which the viewer's canvas also reads. It uses no external fonts, images or URLs.
 
 const LIGHT = `
   --page: #f6f7f9; --surface: #ffffff; --raised: #ffffff; --ink: #1a2029; --muted: #667085;

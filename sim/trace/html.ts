@@ -1,11 +1,10 @@
-// The page that shows a run: one file with everything in it, so that it opens from a disk, an e-mail
-// or an archive, without a network.
-// Invariant: nothing of the run can end the page's script or mark-up; nothing is fetched.
+// Renders a run as one self-contained HTML page that works offline and fetches nothing. Data from
+// the run is escaped, so it cannot break out of the script or markup.
 
 import type { Diagram } from './diagram.ts';
 import { PAGE_STYLE } from './html-style.ts';
 
-/** The whole page; `script` is the viewer's code. */
+/** `script` is the viewer's code. */
 export function renderPage(diagram: Diagram, script: string): string {
   const title = escapeHtml(`Akamu simulation, ${diagram.title}: ${diagram.verdict}`);
   return `<!doctype html>
@@ -59,7 +58,7 @@ const BODY = `<header>
   </aside>
 </main>`;
 
-/** JSON inside a script element: `<` could begin its end. */
+/** Escapes JSON for a script element, where `<` could start a closing tag. */
 function embedJson(diagram: Diagram): string {
   return JSON.stringify(diagram)
     .replaceAll('<', '\\u003c')

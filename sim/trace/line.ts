@@ -1,6 +1,6 @@
-// One event of a trace as one line in fixed columns, at most 140 wide: number, virtual time, who,
-// kind, what, details. What is too long is cut and ends in `…`.
-// Invariant: equal observations give equal lines, and nothing in a line depends on the host.
+// Formats a trace event as one line of fixed columns: number, virtual time, who, kind, what and
+// details. Lines are truncated to 140 characters with `…`. A line depends only on its observation,
+// never on the host.
 
 import type { Effect } from '../../core/contract/effect.ts';
 import type { Command, Input } from '../../core/contract/input.ts';
@@ -16,7 +16,7 @@ import type { Changes, CrashPoint, Observation, Reply } from '../world/observati
 
 /** An event without its number and time. */
 export interface EventText {
-  /** `n0` for node 0, `c0` for client 0, empty for the world. */
+  /** `n0` for node 0, `c0` for client 0, empty for a global event. */
   readonly who: string;
   readonly what: string;
   readonly details: string;
@@ -36,7 +36,7 @@ export const TRACE_LEGEND: readonly string[] = [
   '# fault   a decision takes effect, or is over    disk  another disk was put in    mark  a situation',
 ];
 
-/** The line of an event; `index` counts from 0. */
+/** `index` is 0-based. */
 export function lineOf(seen: Observation, index: number): string {
   const { who, what, details } = describe(seen);
   return line(String(index + 1), timeText(seen.atUs), who, seen.kind, what, details);
@@ -54,7 +54,6 @@ export function timeText(atUs: number): string {
   return `${hours}:${pad(minutes, 2)}:${pad(seconds, 2)}.${pad(atUs - whole * 1_000_000, 6)}`;
 }
 
-/** What an event says, in words. */
 export function describe(seen: Observation): EventText {
   switch (seen.kind) {
     case 'start':
@@ -123,7 +122,7 @@ function line(
   return cut(`${head}  ${cells} ${shortWhat}${details}`, MAX_WIDTH).trimEnd();
 }
 
-/** Text of at most `width` characters on one line. */
+/** Replaces control characters with spaces and truncates to `width`. */
 function cut(text: string, width: number): string {
   const flat = text.replace(/\p{Cc}/gu, ' ');
   return flat.length <= width ? flat : `${flat.slice(0, width - 1)}…`;
@@ -238,13 +237,13 @@ function effectText(effect: Effect): string {
   }
 }
 
-/** What a node asks about the log, and where: `promise 300`. */
+/** A Paxos request's kind and log index, such as `promise 300`. */
 function pollText(question: Json): string {
   const { kind, place } = question as { readonly [name: string]: Json };
   return `${kind} ${place}`;
 }
 
-/** `order/a1b2, account/… -authorization/…`; a change of facts alone is `3 facts`. */
+/** For example `order/a1b2 -authorization/…`, or `3 facts` for a metadata-only change. */
 function changesText(changes: readonly Changes[]): string {
   const names = changes.flatMap(({ records, forget, metadata: facts, local = [] }) => {
     if (records.length + forget.length + local.length === 0) return [counted(facts.size, 'fact')];
@@ -301,7 +300,7 @@ function messageText(
   };
 }
 
-/** What a message is, in a few words. */
+/** A short description of a message. */
 export function contentText(content: Content): string {
   switch (content.kind) {
     case 'ask':
@@ -333,7 +332,7 @@ export function contentText(content: Content): string {
   }
 }
 
-/** What an operator wants, and of what. */
+/** An admin command and its target. */
 function commandText(command: Command): string {
   switch (command.kind) {
     case 'remove':

@@ -1,6 +1,6 @@
-// The one place every observation passes: it counts, chains the trace hash, shows checkers what
-// they watch, and keeps the last events for stories.
-// Invariant: the hash covers every observation in order, whoever else looks or not.
+// Receives every observation of a run: counts it, folds it into the trace hash, passes it to the
+// checkers that watch its kind, and keeps recent ones to explain violations. The hash covers all
+// observations in order, regardless of which checkers or sinks are attached.
 
 import type { Checker, CheckerFactory, Finding, Violation } from '../check/checker.ts';
 import { RunningHash } from '../lib/hash.ts';
@@ -12,7 +12,7 @@ import { foldObservation } from './hash.ts';
 export type TraceSink = (observation: Observation, index: number, hash: RunningHash) => void;
 
 const RECENT = 4096;
-/** A run that breaks its promises this often is stopped. */
+/** A run stops after this many violations. */
 const MAX_VIOLATIONS = 10;
 
 export class Recorder {
@@ -46,7 +46,7 @@ export class Recorder {
     }
   }
 
-  /** The world comes after its recorder. */
+  /** Separate from the constructor, because the simulation is created after its recorder. */
   attach(world: WorldView): void {
     this.#world = world;
   }
@@ -55,7 +55,7 @@ export class Recorder {
     return this.#events;
   }
 
-  /** Broken often enough to know. */
+  /** Whether the violation limit has been reached. */
   get isOver(): boolean {
     return this.violations.length >= this.#most;
   }
