@@ -1,5 +1,5 @@
-// The command line of the simulator: flags, and every option of options.ts by its name in
-// kebab-case. Invariant: what is not understood is refused with a sentence, never ignored.
+// Parses the simulator's command line: its flags, and each option of plan/options.ts in kebab-case.
+// Unknown or invalid arguments are errors.
 
 import type { Option } from '../../server/cli/command.ts';
 import { definitions } from '../../server/cli/layout.ts';
@@ -11,7 +11,7 @@ import {
   refuseOptions,
 } from '../plan/options.ts';
 
-/** Flags with a value, by what it is. */
+/** Flags that take a value, with its placeholder. */
 const VALUED = {
   seed: 'NUMBER',
   seeds: 'NUMBER',
@@ -25,7 +25,7 @@ const VALUED = {
   only: 'NAME',
   capsule: 'FILE',
 } as const;
-/** More threads than any machine has cores only cost memory. */
+/** More threads than this would only waste memory. */
 const MAX_JOBS = 256;
 const BARE = [
   'check',
@@ -45,7 +45,7 @@ type Bare = (typeof BARE)[number];
 export interface Arguments {
   readonly values: { readonly [name in Valued]?: string };
   readonly flags: ReadonlySet<Bare>;
-  /** Options given by name; all others are the seed's. */
+  /** Options given on the command line. The rest come from the seed. */
   readonly overrides: Partial<Options>;
 }
 
@@ -70,7 +70,7 @@ const WAYS = [
   ['--exhaustive [--only NAME]', 'Visit every state of a few small models.'],
 ] as const;
 
-/** `called`: the words that run the simulator. */
+/** `called` is the command that runs the simulator. */
 export function usageText(called: string): string {
   const faults = OPTION_NAMES.map((name) => {
     const { about, min, max } = optionSpec(name);
@@ -92,7 +92,7 @@ export function usageText(called: string): string {
   ].join('\n');
 }
 
-/** All flags, as shells complete them. */
+/** All flags, for shell completion. */
 export const OPTIONS: readonly Option[] = [
   ...Object.entries(VALUED).map(([name, value]) => ({ name, value, doc: '' })),
   ...BARE.map((name) => ({ name, doc: '' })),
@@ -101,7 +101,7 @@ export const OPTIONS: readonly Option[] = [
   }),
 ];
 
-/** The arguments, or a sentence that says what is wrong with them. */
+/** Returns the parsed arguments or an error message. */
 export function readArguments(argv: readonly string[]): Arguments | string {
   const values: { [name in Valued]?: string } = {};
   const flags = new Set<Bare>();
@@ -127,12 +127,12 @@ export function readArguments(argv: readonly string[]): Arguments | string {
   return refuseOptions(overrides) ?? refuseNumbers(values) ?? { values, flags, overrides };
 }
 
-/** On how many threads: one unless more are asked for. */
+/** The number of threads; 1 by default. */
 export function jobsOf({ jobs }: Arguments['values']): number {
   return Number(jobs ?? 1);
 }
 
-/** The flags that give these options again. */
+/** Formats overrides as command-line flags. */
 export function overridesText(overrides: Partial<Options>): string {
   return Object.entries(overrides)
     .map(([name, value]) => ` --${kebab(name)} ${value}`)

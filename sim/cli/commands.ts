@@ -1,4 +1,4 @@
-// Which command a set of arguments asks for. The first match wins.
+// Chooses the command for a set of arguments. The first match wins.
 
 import type { Arguments } from './arguments.ts';
 import { runExhaustive } from './exhaustive.ts';

@@ -1,5 +1,5 @@
-// `--exhaustive`: visits every state of the small worlds and says of each how many there were.
-// Invariant: the exit code is 0 only when no promise broke and every world was visited whole.
+// `--exhaustive`: visits every state of each small model and prints the state counts. Exits with 0
+// only if every model was fully explored without a violation.
 
 import { EXIT_CODES, USAGE_CODE } from '../check/verdict.ts';
 import { EVERY_WORLD } from '../exhaustive/every.ts';
@@ -7,7 +7,7 @@ import { jobsOf } from './arguments.ts';
 import { inOrder } from './jobs.ts';
 import type { Command } from './session.ts';
 
-/** A world that is bigger than this is not small. */
+/** The search of a model is abandoned after this many states. */
 const MAX_STATES = 3_000_000;
 
 export const runExhaustive: Command = async (session) => {

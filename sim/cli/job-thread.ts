@@ -1,5 +1,5 @@
-// A thread of `--jobs`: does one task after the other, as they come. An error ends the thread, and is
-// reported by the one that started it.
+// A worker thread for `--jobs`, which runs tasks in the order they arrive. An error ends the thread
+// and is reported by the main thread.
 
 import { parentPort } from 'node:worker_threads';
 import { perform, type Task, type Work } from './work.ts';

@@ -1,18 +1,17 @@
-// `--jobs N`: many tasks on N threads.
-// Invariant: outcomes come in the order of the tasks, so what is printed does not depend on N.
-// Threads end with the process, whatever ends it.
+// `--jobs N`: runs tasks on N threads. Results are yielded in task order, so the output does not
+// depend on N. The threads end with the process, however it exits.
 
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { perform, type Task, type Work, type WorkResult } from './work.ts';
 
-/** Tasks for each thread that may be done before their turn, while a long one goes on. */
+/** How many tasks per thread may be started ahead of the oldest unfinished one. */
 const MAX_AHEAD = 16;
 
-// The path of the compiled module, which stands beside this one.
+// The compiled worker module is next to this one.
 const THREAD = new URL('./job-thread.js', import.meta.url);
 
-/** Does all tasks. One job needs no thread: a debugger or profiler then sees everything. */
+/** Runs all tasks. With one job they run on the main thread, for debuggers and profilers. */
 export async function* inOrder<K extends keyof Work>(
   jobs: number,
   kind: K,
@@ -27,7 +26,7 @@ export async function* inOrder<K extends keyof Work>(
   try {
     for (const task of tasks) {
       const outcome = threads.perform(kind, task);
-      // An error is thrown when its turn has come, and is no surprise before.
+      // Avoids an unhandled rejection. The error is thrown when this task's turn comes.
       outcome.catch(() => {});
       waiting.push(outcome);
       if (waiting.length === jobs * MAX_AHEAD) yield await waiting.shift()!;
@@ -38,7 +37,7 @@ export async function* inOrder<K extends keyof Work>(
   }
 }
 
-/** Threads that are started as they are needed. Tasks are begun in the order they came. */
+/** A pool that starts threads on demand. Tasks start in the order they were submitted. */
 class Threads {
   readonly #most: number;
   readonly #all: Worker[] = [];

@@ -1,4 +1,4 @@
-// `npm run sim`: the simulator as a program of its own.
+// The entry point of `npm run sim`.
 
 import { simulator } from './simulator.ts';
 

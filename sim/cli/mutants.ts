@@ -1,6 +1,6 @@
-// The mutation proof: every seeded defect is tried from several first seeds, and a table says who
-// caught it and after how many seeds. Invariant: a defect that survives, or takes more seeds than
-// stated beside it, is a failure.
+// `--mutants`: mutation testing. Runs each mutant on several seed ranges, and prints which checkers
+// caught it and after how many seeds. It fails if a mutant survives or needs more seeds than it
+// declares.
 
 import { EXIT_CODES, USAGE_CODE } from '../check/verdict.ts';
 import { MUTANTS } from '../mutants/all.ts';
@@ -11,7 +11,7 @@ import { jobsOf } from './arguments.ts';
 import { inOrder } from './jobs.ts';
 import type { Command, Session } from './session.ts';
 
-/** First seeds of ranges that never meet. */
+/** The first seeds of disjoint ranges. */
 const RANGES: readonly number[] = [1, 10_001, 20_001, 30_001, 40_001];
 
 export const runMutants: Command = async (session) => {
@@ -47,7 +47,7 @@ export const runMutants: Command = async (session) => {
   return failures === 0 ? 0 : EXIT_CODES.safety;
 };
 
-/** One row; true when every range caught it in time. */
+/** Prints a mutant's row. Returns true if every range caught it within its declared seeds. */
 function tell(session: Session, mutant: Mutant, proofs: readonly Proof[]): boolean {
   const counts = proofs.map(({ seeds }) => seeds ?? Number.POSITIVE_INFINITY);
   const sorted = [...counts].sort((a, b) => a - b);
@@ -64,7 +64,7 @@ function tell(session: Session, mutant: Mutant, proofs: readonly Proof[]): boole
   return worst <= mutant.seeds;
 }
 
-/** Who told of it first, then who else did. */
+/** Lists the checkers that caught the mutant first, then the others. */
 function callersOf(proofs: readonly Proof[]): string {
   const first = [...new Set(proofs.flatMap((proof) => proof.first ?? []))];
   const all = new Set(proofs.flatMap(({ catchers }) => catchers));

@@ -1,6 +1,5 @@
-// One run of one seed, told from its first line to its last.
-// Invariant: the first line names the seed and every option; the last ones counts, time, hash and
-// verdict.
+// Runs one seed and prints the result. The first line gives the seed and every option; the last
+// lines give the counts, the time, the trace hash and the verdict.
 
 import type { Violation } from '../check/checker.ts';
 import { EXIT_CODES, type Result } from '../check/verdict.ts';
@@ -35,7 +34,7 @@ export const runOne: Command = (session) => {
   return tell(session, plan);
 };
 
-/** Runs a plan, prints what came of it, and gives the exit code. `execute` runs it, once. */
+/** Runs a plan with one call of `execute`, prints the result and returns the exit code. */
 export function tell(
   session: Session,
   plan: Plan,
@@ -69,9 +68,9 @@ export function tell(
 }
 
 /**
- * Runs the plan again; the lines that name the first difference, or undefined. Every step is in the
- * hash, so only a plan whose hash differs is run twice more, side by side. `isWhole`: false when the
- * result is of a run that was stopped.
+ * Reruns the plan to check determinism. Returns a description of the first difference, or
+ * undefined. The trace hash covers every step, so the slow event-by-event comparison is needed only
+ * if the hashes differ, or if `result` is from a run that was cut short (`isWhole` false).
  */
 export function check(plan: Plan, result: Result, isWhole = true): readonly string[] | undefined {
   const second = isWhole ? run(plan, CAST).traceHash : undefined;

@@ -1,15 +1,14 @@
-// Lines of output. Who reads them may leave in the middle, as `head -1` does; then nobody wants the
-// rest, and the command ends without a word.
-// Invariant: a command that was left does not claim that it passed.
+// Writes lines to stdout. If the reader closes the pipe, as `head -1` does, the command exits
+// silently, with a nonzero code so that it does not appear to have passed.
 
-/** What a shell reports for a program that wrote to a pipe nobody reads (128 + SIGPIPE). */
+/** The status that a shell reports for a broken pipe (128 + SIGPIPE). */
 const LEFT_CODE = 141;
 
 process.stdout.on('error', leave);
 
 export function printLine(line: string): void {
   process.stdout.write(`${line}\n`);
-  // The event comes only once a whole run is over.
+  // A run is synchronous, so the error event would not fire until it ends.
   if (process.stdout.errored !== null) leave(process.stdout.errored);
 }
 

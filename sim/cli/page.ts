@@ -1,13 +1,12 @@
-// The `--html` page on its way to a file: the viewer's modules, as they were compiled, are linked into
-// one script, since a page on a disk may not import others.
-// Invariant: the viewer's top-level names are unique, which the engine checks when it reads the
-// script.
+// Writes the `--html` page. The viewer's compiled modules are concatenated into one script, because
+// a page opened from disk cannot import modules. Their top-level names must therefore be unique
+// across modules.
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Diagram } from '../trace/diagram.ts';
 import { renderPage } from '../trace/html.ts';
 
-/** The viewer's modules, each after those it imports. */
+/** The viewer's modules, in dependency order. */
 const MODULES = ['viewport', 'state', 'shapes', 'draw', 'overview', 'find', 'panel', 'main'];
 
 export function writePage(file: string, diagram: Diagram): void {

@@ -1,7 +1,6 @@
-// Real cryptography for a simulated world: hashes, keys, signatures, certificate requests,
-// certificates and lists as production makes them. Ed25519 throughout, because its signatures
-// are a function of key and message, so that runs stay reproducible.
-// Invariant: as deterministic as the cheap stand-in. Never here: randomness, files.
+// Real cryptography for a simulation: hashes, keys, signatures, CSRs, certificates and CRLs from
+// the production code. All keys are Ed25519, whose signatures are deterministic, so runs stay as
+// reproducible as with the fake cryptography. It uses no randomness and no files.
 
 import { createHash, createPrivateKey, createPublicKey, sign } from 'node:crypto';
 import type { Identifier } from '../../core/contract/identifier.ts';
@@ -20,7 +19,7 @@ import { makeCsr } from '../../server/x509/make-csr.ts';
 import { encodeName } from '../../server/x509/name.ts';
 import { readToken, type SimCrypto, type SimKey } from '../lib/crypto.ts';
 
-/** PKCS#8 of an Ed25519 key up to its 32 bytes (RFC 8410 §7). */
+/** The PKCS#8 prefix of a 32-byte Ed25519 private key (RFC 8410 §7). */
 const PKCS8_HEAD = '302e020100300506032b657004220420';
 const ROOT_FROM_MS = 1_500_000_000_000;
 const ROOT_TO_MS = 4_000_000_000_000;
@@ -48,7 +47,7 @@ export function realCrypto(): SimCrypto {
   };
 }
 
-/** A key pair that remembers what it needs to sign certificate requests. */
+/** A key pair that can also sign CSRs. */
 interface RealKey extends SimKey {
   readonly caKey: CaKey;
 }

@@ -1,7 +1,6 @@
-// `--capsule FILE`: replays what a server recorded (`[debug] record_dir`) on the same core, and says
-// whether every step came to the same effects.
-// Invariant: the primitives are the server's own. Exit code 0 when all is the same, 2 when the
-// recorded process died in the core and so did the replay, 5 when they differ.
+// `--capsule FILE`: replays a server's recording (`[debug] record_dir`) with the production
+// primitives, and checks that every step produces the same effects. Exits with 0 if all steps
+// match, 2 if the core threw in both the recording and the replay, and 5 if they differ.
 
 import { readFileSync } from 'node:fs';
 import { errorMessage } from '../../core/lib/errors.ts';
@@ -69,7 +68,7 @@ interface Capsule {
 function readCapsule(file: string): Capsule | string {
   try {
     const texts = readFileSync(file, 'utf8').split('\n');
-    // What stands after the last end of line was being written when the process died.
+    // Text after the last newline was still being written when the process died.
     const cut = texts.pop();
     const lines = texts.map((text, index) => readLine(text, index + 1));
     const first = lines[0];
@@ -105,7 +104,7 @@ function stepsOf(lines: readonly RecordingLine[]): readonly CapsuleStep[] {
     if (end?.line === 'threw') {
       return [{ now, input, keyed: end.keyed, end: { kind: 'threw', reason: end.reason } }];
     }
-    // Without an end nothing is known of what it came to, nor of its keyed functions.
+    // An unfinished step has no recorded effects or keyed results, so it cannot be replayed.
     return [];
   });
 }

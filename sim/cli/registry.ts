@@ -1,5 +1,5 @@
-// Who takes part in the runs of the command line: everybody, and the real cryptography for worlds that
-// want it.
+// The setup for command-line runs: all actors and checkers, plus real cryptography for the runs
+// that ask for it.
 
 import { ACTORS, CHECKERS } from '../registry.ts';
 import type { Setup } from '../run.ts';

@@ -1,6 +1,6 @@
-// `--replay FILE`: carries a scenario file out, with everything else that works for a seed (`--trace`,
-// `--html`, `--check`, `--shrink`), and says at the end whether it came as the file expects.
-// Invariant: the exit code is that of the verdict, or 0 when the file expects the promise to break.
+// `--replay FILE`: runs a scenario file and reports whether the outcome is as expected. `--trace`,
+// `--html`, `--check` and `--shrink` work as they do for a seed. Exits with 0 if the outcome is as
+// expected, even if that is a violation.
 
 import { FileError, readTextFile } from '../../io/files/operator-file.ts';
 import { USAGE_CODE } from '../check/verdict.ts';
@@ -28,7 +28,7 @@ export const replay: Command = (session) => {
   return complaint === undefined ? 0 : code || EXIT_UNEXPECTED;
 };
 
-/** It passed, but it was to break, or to show something else. */
+/** The run passed, but the scenario expected a violation or a different trace. */
 const EXIT_UNEXPECTED = 3;
 
 function read(session: Session, file: string): Scenario | undefined {

@@ -21,7 +21,7 @@ const USAGE = `Usage: npm run scenarios -- [WORDS...] [--rewrite]
   --rewrite  regenerate golden traces`;
 
 interface Case {
-  /** What the words on the command line are looked for in. */
+  /** The text that command-line words are matched against. */
   readonly searchText: string;
   readonly name: string;
   readonly replay: () => Outcome;
@@ -72,7 +72,7 @@ function scenarioCases(isRewriting: boolean): readonly Case[] {
   });
 }
 
-/** Each line has the simulator's arguments for one run, and after `#` what the bug was. */
+/** Each line holds the simulator's arguments for one run, then `#` and the bug's description. */
 function seedCases(): readonly Case[] {
   if (!existsSync(SEEDS_FILE)) return [];
   const lines = readFileSync(SEEDS_FILE, 'utf8').split('\n');
@@ -135,7 +135,7 @@ function figuresText(events: number, hostMs: number): string {
   return `${String(events).padStart(7)} events ${Math.round(hostMs)} ms`;
 }
 
-/** `situations/a node crashes.toml` without folder and ending, dashes as spaces. */
+/** A scenario's path under FOLDER, without the extension and with spaces for dashes. */
 function nameOf(file: string): string {
   return spaced(relative(FOLDER, file).replace(/\.toml$/, ''));
 }

@@ -1,5 +1,5 @@
-// One seed of a swarm: its world is run, and what the swarm wants to know of it is plain data, which
-// crosses threads. Invariant: a function of the task.
+// Runs one seed of a swarm. The outcome depends only on the task, and is plain data so that it can
+// be sent between threads.
 
 import { EXIT_CODES, type Result, type Verdict } from '../check/verdict.ts';
 import type { Options } from '../plan/options.ts';
@@ -11,7 +11,7 @@ import { CAST } from './registry.ts';
 export interface SeedTask {
   readonly seed: number;
   readonly overrides: Partial<Options>;
-  /** Runs it twice. */
+  /** Run the seed twice to check determinism. */
   readonly isChecked: boolean;
 }
 
@@ -19,7 +19,7 @@ export interface SeedOutcome extends Pick<Result, 'events' | 'virtualUs' | 'mark
   readonly seed: number;
   readonly verdict: Verdict | 'nondeterministic';
   readonly code: number;
-  /** What went wrong, in one line; the verdict when nothing did. */
+  /** A one-line reason for the failure, or just the verdict if it passed. */
   readonly why: string;
 }
 

@@ -1,17 +1,16 @@
-// What a command of the simulator works with: the arguments, and places to write to.
-// Invariant: all output goes through here.
+// The context of a simulator command: its arguments and its output functions. Commands write all
+// their output through it.
 
 import type { Arguments } from './arguments.ts';
 
 export interface Session {
-  /** The words that run the simulator, for lines that are to be typed. */
+  /** The command that runs the simulator, for use in suggested command lines. */
   readonly called: string;
   readonly arguments: Arguments;
-  /** A line of output. */
   print(line: string): void;
-  /** Replaces the progress line; nothing when nobody watches. */
+  /** Replaces the progress line. Does nothing unless stderr is a terminal. */
   progress(text: string): void;
 }
 
-/** A command: returns the exit code. */
+/** Returns the exit code. */
 export type Command = (session: Session) => number | Promise<number>;

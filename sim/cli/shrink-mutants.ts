@@ -1,5 +1,5 @@
-// How small failing runs become: a table with a row for each seeded defect.
-// Invariant: the average is over all defects that were chosen.
+// `--mutants --shrink`: prints how far each mutant's failing run can be shrunk, and the average
+// over all selected mutants.
 
 import { EXIT_CODES, USAGE_CODE } from '../check/verdict.ts';
 import { MUTANTS } from '../mutants/all.ts';
@@ -8,7 +8,7 @@ import { jobsOf } from './arguments.ts';
 import { inOrder } from './jobs.ts';
 import type { Command, Session } from './session.ts';
 
-/** Of the steps of the run it was made of, percent: the average over all defects. */
+/** The limit on the average size of a shrunk run, as a percentage of its original events. */
 const MAX_PERCENT = 20;
 
 export const shrinkMutants: Command = async (session) => {
@@ -39,7 +39,7 @@ export const shrinkMutants: Command = async (session) => {
   return isGood ? 0 : EXIT_CODES.safety;
 };
 
-/** One row. Gives back what is left of its steps, percent; nothing when the file shows nothing. */
+/** Prints a row. Returns the percentage of events left, or nothing if shrinking failed. */
 function tell(session: Session, name: string, shrunk: ShrunkDefect | undefined): readonly number[] {
   if (shrunk === undefined) {
     session.print(`${'never'.padStart(29)}  ${name}`);

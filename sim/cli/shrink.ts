@@ -1,5 +1,5 @@
-// `--shrink`: reduces a failing run to a scenario file of explicit decisions.
-// Invariant: what is written replays the same broken promise.
+// `--shrink`: reduces a failing run to a scenario file of explicit decisions that reproduces the
+// same violation.
 
 import { writeFileSync } from 'node:fs';
 import { EXIT_CODES } from '../check/verdict.ts';
@@ -22,7 +22,7 @@ export const shrinkSeed: Command = (session) => {
   return shrinkPlan(session, plan);
 };
 
-/** Shrinks, and writes the scenario to `--out` or prints it. The exit code is that of the result. */
+/** Writes the shrunk scenario to `--out` or prints it. Returns the exit code of its verdict. */
 export function shrinkPlan(session: Session, plan: Plan): number {
   const attempt: Attempt = (candidate, maxEvents) => {
     return outcomeOf(run(candidate, { ...CAST, maxEvents }));

@@ -1,5 +1,5 @@
-// The simulator as a command: `npm run sim --` in a checkout, `akamu sim` where Akamu is installed.
-// Invariant: nothing of the host but arguments, output and the speedometer reaches a run.
+// The simulator as a command: `npm run sim --` in a checkout, or `akamu sim` when installed. A run
+// sees nothing of the host but the arguments. The host's clock only measures its speed.
 
 import type { Simulator } from '../../server/cli/command.ts';
 import { USAGE_CODE } from '../check/verdict.ts';
@@ -9,7 +9,7 @@ import { printLine } from './output.ts';
 
 const CRASH_CODE = 2;
 
-/** `called`: the words that run it, for what it tells people to type. */
+/** `called` is the command that runs it, for use in help and suggested command lines. */
 export function simulator(called: string): Simulator {
   return { options: OPTIONS, run: (args) => simulate(args, called) };
 }
@@ -25,7 +25,7 @@ async function simulate(args: readonly string[], called: string): Promise<number
   return 0;
 }
 
-/** A simulator that breaks must not look like one that was called wrongly. */
+/** Catches errors, so that a crash does not exit with the code for a usage error. */
 async function start(parsed: Arguments, called: string): Promise<number> {
   const { isTTY } = process.stderr;
   try {

@@ -1,6 +1,6 @@
-// Many seeds: a progress line, a table of verdicts, every failing seed with the
-// command that replays it, and the situations that were never reached.
-// Invariant: the exit code is that of the first failure.
+// `--seeds`: runs a swarm of seeds, then prints the verdict counts, the required marks that were
+// never reached, and a replay command for each failing seed. The exit code is that of the first
+// failure.
 
 import { EXIT_CODES, VERDICTS } from '../check/verdict.ts';
 import { HOUR } from '../lib/clock.ts';
@@ -13,9 +13,9 @@ import type { Command, Session } from './session.ts';
 interface Tally {
   readonly verdicts: Map<string, number>;
   readonly marks: Map<string, number>;
-  /** Seeds that reached each. */
+  /** How many seeds reached each mark. */
   readonly marked: Map<string, number>;
-  /** The smallest of each figure, and the seed that had it. */
+  /** The minimum of each figure, and the seed that produced it. */
   readonly figures: Map<string, { readonly figure: number; readonly seed: number }>;
   readonly failures: string[];
   events: number;
@@ -93,7 +93,7 @@ function printSummary(session: Session, tally: Tally, hostMs: number, count: num
     `${count} seeds in ${(hostMs / 1000).toFixed(1)} s: ${tally.events} events ` +
       `(${perSecond} a second), ${hours} virtual hours (${faster} times real time)`,
   );
-  // A world made by hand, or a shorter one, need not be one in which all of this can happen.
+  // A small swarm, or one with overridden options, need not reach every required mark.
   const isWhole =
     count >= REQUIRED_MARKS_SEEDS && overridesText(session.arguments.overrides) === '';
   const missed = REQUIRED_MARKS.filter((name) => !tally.marks.has(name));

@@ -1,5 +1,5 @@
-// What the simulator can do on several threads at once, by name.
-// Invariant: what goes in and what comes out is plain data, and the same on every thread.
+// The kinds of task that the simulator can run in parallel. Tasks and results are plain data, and a
+// result does not depend on the thread that computes it.
 
 import { EVERY_WORLD } from '../exhaustive/every.ts';
 import type { Explored } from '../exhaustive/visit.ts';
@@ -8,7 +8,7 @@ import { type Proof, prove } from '../mutants/prove.ts';
 import { type ShrunkDefect, shrinkDefect } from '../mutants/shrink.ts';
 import { type SeedOutcome, type SeedTask, trySeed } from './seed.ts';
 
-/** A seeded defect, by its name, and where it is looked for: so many seeds from each of these on. */
+/** Tests the named mutant on up to `most` seeds from each start in `ranges`. */
 interface DefectTask {
   readonly name: string;
   readonly ranges: readonly number[];
@@ -36,7 +36,6 @@ export const WORK: Work = {
   smallWorld: ({ name, maxStates }) => named(EVERY_WORLD, name).explore(maxStates),
 };
 
-/** Does one task of a kind. */
 export function perform<K extends keyof Work>(kind: K, task: Task<K>): WorkResult<K> {
   return (WORK[kind] as (task: Task<K>) => WorkResult<K>)(task);
 }

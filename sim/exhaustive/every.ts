@@ -1,4 +1,4 @@
-// Every small world, whatever it is about. Invariant: names are unique sentences.
+// All models for exhaustive search: replication and issuance log. Names must be unique.
 
 import { explore } from './exhaustive.ts';
 import { exploreLog } from './log.ts';

@@ -1,9 +1,8 @@
-// Visits every state of a small world of records. In each state: what a vector covers is held
-// (whoever's vector covers an event holds at least that event's content), no dot is used twice,
-// nothing goes back; and from each state, if everything under way were lost and nothing more went
-// wrong, all nodes would come to hold the same, and all that was written.
-// Invariant: the result is a function of the world and the engine.
-// Never here: what can happen (world.ts).
+// Model-checks replication by visiting every state of a small model (world.ts defines the
+// transitions). Safety: a node holds at least the content of every event that its version vector
+// covers, no dot is reused, and no record regresses. Liveness: from any state, if all messages in
+// flight are lost and no more faults occur, the nodes converge without losing a write. The result
+// depends only on the model and the engine.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { leqFields } from '../../core/crdt/merge.ts';
@@ -25,7 +24,7 @@ import {
 } from './world.ts';
 
 export interface Small {
-  /** What it is about, as a sentence. */
+  /** A sentence that describes the model. */
   readonly name: string;
   readonly nodes: number;
   readonly pageRecords: number;
@@ -33,9 +32,9 @@ export interface Small {
   readonly budget: Budget;
 }
 
-/** Rounds of everybody with everybody in which a healed world has to settle. */
+/** Rounds of all-pairs sync within which a healed model must converge. */
 const CLOSING_ROUNDS = 8;
-/** Pages of one exchange of a healed world. */
+/** Maximum deltas per sync in a healed model. */
 const CLOSING_PAGES = 60;
 
 export function explore(small: Small, maxStates: number, engine: Engine = SOUND): Explored {
@@ -46,7 +45,7 @@ export function explore(small: Small, maxStates: number, engine: Engine = SOUND)
 class Search {
   readonly #small: Small;
   readonly #nodes: Nodes;
-  /** Ends of healed worlds by what they began with. */
+  /** Memoizes `#close` by the nodes' initial states. */
   readonly #closed = new Map<string, readonly SmallNode[] | string>();
 
   constructor(small: Small, engine: Engine) {
@@ -64,7 +63,7 @@ class Search {
     return visit(firstWorld(this.#nodes, nodes, writes.length, budget), rules, maxStates);
   }
 
-  /** The promise that a step breaks. */
+  /** The invariant that a step violates, if any. */
   #judge({ to, at, wrong }: Action): string | undefined {
     if (wrong !== undefined) return wrong;
     if (at === undefined) return undefined;
@@ -74,7 +73,7 @@ class Search {
     return typeof end === 'string' ? end : lost(end, to.events);
   }
 
-  /** The nodes when everything that goes wrong is over, or why they do not settle. */
+  /** The nodes' final states after healing, or the reason that they do not converge. */
   #end(world: SmallWorld): readonly SmallNode[] | string {
     const key = world.nodes.map(({ id }) => id).join();
     let end = this.#closed.get(key);
@@ -99,7 +98,7 @@ class Search {
     return isSettled(nodes) ? (sameContents(nodes) ?? nodes) : 'the nodes do not settle';
   }
 
-  /** One node asks another until it has everything. */
+  /** Syncs `from` with `to` until it has everything. */
   #fetch(nodes: readonly SmallNode[], from: number, to: number): readonly SmallNode[] | string {
     let node = nodes[from]!;
     for (let page = 0; page < CLOSING_PAGES; page++) {
@@ -114,7 +113,7 @@ class Search {
   }
 }
 
-/** The first event that the node's vector covers and whose content it lacks. */
+/** The first event that the node's version vector covers but whose content it lacks. */
 function uncoveredBy(
   { replica, records }: SmallNode,
   events: ReadonlyMap<string, Event>,
@@ -136,7 +135,7 @@ function isSettled(nodes: readonly SmallNode[]): boolean {
   });
 }
 
-/** Why settled nodes are not the same. */
+/** Describes a difference between settled nodes, or returns undefined if there is none. */
 function sameContents(nodes: readonly SmallNode[]): string | undefined {
   for (const a of nodes) {
     for (const b of nodes) {
@@ -151,7 +150,7 @@ function sameContents(nodes: readonly SmallNode[]): string | undefined {
   return undefined;
 }
 
-/** What was written and is not there in the end. */
+/** Describes a lost write or a resurrected record, if there is one. */
 function lost(nodes: readonly SmallNode[], events: ReadonlyMap<string, Event>): string | undefined {
   const deleted = new Set<string>();
   for (const { record, mustLast } of events.values()) {

@@ -1,5 +1,5 @@
-// The small issuance logs that are explored whole. Two nodes hold the write slot at once in each.
-// Invariant: names are unique sentences.
+// The issuance log models for exhaustive search. In each, two nodes hold the write slot at once.
+// Names must be unique.
 
 import { NOTHING_WRONG, type SmallLog } from './log-world.ts';
 

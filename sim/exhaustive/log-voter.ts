@@ -1,7 +1,5 @@
-// One voter of a small log as plain data, and what can happen to it, by the production functions of
-// the core.
-// Invariant: voters and events are values; equal content has the same id, so a step already taken
-// is looked up.
+// One voter of an issuance log model, as plain data, stepped by the core's production functions.
+// Voters and events are interned: equal values share an id, so steps can be memoized.
 
 import { forgetful, type Votes } from '../../core/issuance-log/votes.ts';
 import {
@@ -15,15 +13,15 @@ import {
 export interface SmallVoter {
   readonly id: number;
   readonly slot: WriteSlot;
-  /** What it has asked, as text. */
+  /** Its pending Paxos request, as JSON. */
   readonly question: string | undefined;
 }
 
-/** What can happen to a voter: a message arrives, or its host wants something. */
+/** An input to a voter: a message, or a request from its host. */
 export interface LogEvent {
   readonly id: number;
   readonly to: number;
-  /** Of a question and its answer: which process of the asker waits for it. */
+  /** For a request or reply: which of the requester's processes is waiting for it. */
   readonly process: number;
   readonly input: SlotInput;
   readonly question: string | undefined;
@@ -34,7 +32,7 @@ export interface VoterStep {
   readonly effects: readonly SlotEffect[];
 }
 
-/** The functions a voter is made of; a test exchanges one for a defective one. */
+/** The functions that implement a voter. Tests substitute faulty ones. */
 export interface VoterEngine {
   readonly step: typeof step;
   readonly forgetful: typeof forgetful;
@@ -53,12 +51,12 @@ export class Voters {
     this.#engine = engine;
   }
 
-  /** A process begins with these votes on disk. */
+  /** Starts a process with these votes on disk. */
   start(node: string, votes: Votes): SmallVoter {
     return this.#voter(startSlot(node, votes));
   }
 
-  /** Another process begins with what this one has on disk. */
+  /** Restarts a voter from its durable state. */
   restart({ id, slot }: SmallVoter): SmallVoter {
     let next = this.#restarted.get(id);
     if (next === undefined) {
@@ -67,7 +65,7 @@ export class Voters {
     return next;
   }
 
-  /** A process begins on a disk that has lost what came after these votes. */
+  /** Starts a process on a disk that has lost every vote after these. */
   startForgetful(node: string, votes: Votes): SmallVoter {
     return this.start(node, this.#engine.forgetful(votes));
   }

@@ -1,31 +1,31 @@
-// A small issuance log as a value: its voters, the messages between them, and what was chosen.
-// `stepsOf` gives everything that can happen next: holders write, also two in one epoch; messages
-// arrive late, in any order or never; processes restart, and votes are forgotten.
-// Invariant: a message is left out only if its arrival changes nothing any more, or only forbids what
-// could happen without it. Never here: what must hold (log.ts).
+// The state and transitions of an issuance log model: voters, messages in flight and chosen
+// batches. Write slot holders write, even two in one epoch; messages arrive late, out of order or
+// never; processes restart; votes are lost. A message is pruned only if it can no longer change
+// anything, or could only rule out behavior that is possible without it. The invariants are in
+// log.ts.
 
 import { agrees, type Batch, firstVotes, remembers } from '../../core/issuance-log/votes.ts';
 import type { SlotInput } from '../../core/issuance-log/write-slot.ts';
 import type { LogEvent, SmallVoter, Voters } from './log-voter.ts';
 
 export interface SmallLog {
-  /** What it is about, as a sentence. */
+  /** A sentence that describes the model. */
   readonly name: string;
-  /** For each place who votes on it: numbers of nodes. */
+  /** For each log index, the numbers of the nodes that vote on it. */
   readonly voters: readonly (readonly number[])[];
   /** By node, the epochs in which it may hold the write slot. */
   readonly epochs: readonly (readonly number[])[];
   readonly budget: LogBudget;
 }
 
-/** What may still go wrong. */
+/** How many faults of each kind may still occur. */
 export interface LogBudget {
   /** Messages that arrive a second time. */
   readonly copies: number;
   readonly restarts: number;
   /** Disks that lose every vote. */
   readonly losses: number;
-  /** Of two nodes the second is removed: the first goes on alone. */
+  /** The second of two nodes is removed, and the first becomes the sole voter. */
   readonly removals: number;
 }
 
@@ -34,9 +34,9 @@ export const NOTHING_WRONG: LogBudget = { copies: 0, restarts: 0, losses: 0, rem
 export interface LogWorld {
   readonly voters: readonly SmallVoter[];
   readonly messages: readonly LogEvent[];
-  /** By node, its processes so far. */
+  /** How many times each node has restarted. */
   readonly processes: readonly number[];
-  /** What was chosen, by place: each batch has one entry. */
+  /** The chosen batches, by log index. Each has one entry. */
   readonly log: readonly Batch[];
   readonly budget: LogBudget;
 }
@@ -70,7 +70,7 @@ export function stepsOf(nodes: Voters, small: SmallLog, world: LogWorld): readon
   ];
 }
 
-/** Equal texts, equal worlds. */
+/** A key that identifies the state. */
 export function logText(world: LogWorld): string {
   const { voters, messages, processes, log, budget } = world;
   const ids = [voters, messages].map((all) => all.map(({ id }) => id).join());
@@ -90,7 +90,7 @@ function arrivals(nodes: Voters, world: LogWorld, message: LogEvent): readonly L
   return steps;
 }
 
-/** What the host of a node can want of it. */
+/** The inputs that a node's host can give it in this state. */
 function wishesOf(
   small: SmallLog,
   { voters, processes, log }: LogWorld,
@@ -106,7 +106,7 @@ function wishesOf(
   if (place === small.voters.length) return wishes;
   const question = asking?.question;
   for (const epoch of small.epochs[at]!) {
-    // Asking again would only repeat messages.
+    // Writing again in this epoch would only repeat messages.
     if (question?.kind !== undefined && 'ballot' in question && question.ballot.epoch === epoch) {
       continue;
     }
@@ -146,7 +146,7 @@ function mishaps(nodes: Voters, small: SmallLog, world: LogWorld, at: number): r
   return steps;
 }
 
-/** What comes of it when this happens to a voter. */
+/** Applies an event to its voter and returns the resulting step. */
 export function happening(nodes: Voters, world: LogWorld, event: LogEvent): LogStep {
   const { to: at, input } = event;
   const { voter, effects } = nodes.take(world.voters[at]!, event);
@@ -173,7 +173,7 @@ export function happening(nodes: Voters, world: LogWorld, event: LogEvent): LogS
   return { name: nameOf(at, input), to: alive(to), ...(wrong !== undefined && { wrong }) };
 }
 
-/** Without the messages that no longer matter. */
+/** Prunes the messages that no longer matter. */
 function alive(world: LogWorld): LogWorld {
   return { ...world, messages: world.messages.filter((message) => matters(message, world)) };
 }
@@ -186,10 +186,10 @@ function matters({ to, process, input, question }: LogEvent, world: LogWorld): b
     );
   }
   if (input.kind !== 'asked') return false;
-  // A promise that nobody waits for only forbids; what was told to nobody is not known.
+  // A Paxos promise that is no longer awaited only restricts the voter; its reply is unused.
   const isAwaited = question === world.voters[numberOf(input.from)]!.question;
   if (input.question.kind !== 'accept' && !isAwaited) return false;
-  // A voter that forgets comes back to earlier places.
+  // A voter that loses its votes returns to earlier indexes.
   return input.question.place >= votes.place || world.budget.losses > 0;
 }
 

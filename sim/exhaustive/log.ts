@@ -1,8 +1,8 @@
-// Visits every state of a small issuance log. No place ever has two contents. And from each state, if
-// everything under way were lost, any nodes that are a majority go on, and what was chosen stays; if
-// they are all, a voter that forgot its votes has its say again.
-// Invariant: the result is a function of the world and the engine.
-// Never here: what can happen (log-world.ts).
+// Model-checks the issuance log by visiting every state of a small model (log-world.ts defines the
+// transitions). Safety: no index ever has two different batches. Liveness: from any state, even if
+// all messages in flight are lost, any majority can extend the log and chosen batches stay chosen;
+// with all voters present, one that lost its votes recovers them. The result depends only on the
+// model and the engine.
 
 import { remembers } from '../../core/issuance-log/votes.ts';
 import type { SlotInput } from '../../core/issuance-log/write-slot.ts';
@@ -19,7 +19,7 @@ import {
 } from './log-world.ts';
 import { type Explored, visit } from './visit.ts';
 
-/** An epoch after all others. */
+/** Higher than any epoch in the models. */
 const LAST_EPOCH = 99;
 
 export function exploreLog(
@@ -51,7 +51,7 @@ export function exploreLog(
   return visit(firstLog(nodes, small), rules, maxStates);
 }
 
-/** What is on disk, in new processes that nothing is on its way to. */
+/** The state after every voter restarts and all messages in flight are lost. */
 function quieted(nodes: Voters, { voters, log, processes }: LogWorld): LogWorld {
   const begun = voters.map((voter) => nodes.restart(voter));
   return {
@@ -63,7 +63,7 @@ function quieted(nodes: Voters, { voters, log, processes }: LogWorld): LogWorld 
   };
 }
 
-/** Some nodes that go on alone. */
+/** Checks that a group of nodes makes progress in isolation. */
 class Closing {
   readonly #nodes: Voters;
   readonly #group: readonly number[];
@@ -76,7 +76,7 @@ class Closing {
     this.#world = world;
   }
 
-  /** What is wrong in the end. */
+  /** Returns the violation, if any. */
   end(): string | undefined {
     const top = Math.max(...this.#group.map((at) => this.#votes(at).place));
     for (const at of this.#group) {
@@ -100,7 +100,7 @@ class Closing {
     );
   }
 
-  /** All that follows, among these nodes. */
+  /** Applies an input, then delivers all resulting messages within the group. */
   #happens(at: number, input: SlotInput): void {
     let next = this.#nodes.event(at, 0, input);
     for (;;) {
@@ -118,7 +118,7 @@ class Closing {
   }
 }
 
-/** All groups of two or more. */
+/** All subsets with at least two nodes. */
 function groupsOf(all: readonly number[]): readonly (readonly number[])[] {
   const masks = Array.from({ length: 2 ** all.length }, (_, mask) => mask);
   const groups = masks.map((mask) => all.filter((at) => (mask >> at) % 2 === 1));

@@ -1,8 +1,7 @@
-// One node of a small world as plain data: its replica and its records, and what can happen to it,
-// by the production functions of the core. Each step is durable at once; what a crash between steps
-// loses is a message, which the world can lose anyway.
-// Invariant: nodes are values; equal content has the same id, so a step already taken is looked up.
-// Never here: which steps are taken (world.ts).
+// One node of a replication model, as plain data (replica state and records), stepped by the core's
+// production functions. Every step is immediately durable: a crash between steps loses only a
+// message, which the model can lose anyway. Nodes are interned: equal values share an id, so steps
+// can be memoized. world.ts chooses the steps.
 
 import { compareText } from '../../core/crdt/canonical.ts';
 import {
@@ -42,7 +41,7 @@ export interface SmallNode {
   readonly records: ReadonlyMap<string, Record>;
 }
 
-/** A message as it stands in the network; equal messages are the same object. */
+/** A message in flight. Equal messages are the same object. */
 export interface Letter {
   readonly id: number;
   readonly kind: 'ask' | 'page';
@@ -51,16 +50,16 @@ export interface Letter {
   readonly json: Json;
 }
 
-/** What a step of a node came to. */
+/** The result of a node's step. */
 export interface Taken {
   readonly node: SmallNode;
-  /** New events of this node. */
+  /** The events that this node originated in the step. */
   readonly events: readonly Record[];
-  /** What is wrong with the step itself. */
+  /** A violation caused by the step itself. */
   readonly wrong?: string;
 }
 
-/** The functions a node is made of; a test exchanges one for a defective one. */
+/** The functions that implement a node. Tests substitute faulty ones. */
 export interface Engine {
   readonly serve: typeof serve;
   readonly receive: typeof receive;
@@ -95,7 +94,7 @@ export class Nodes {
     return this.#node(emptyReplica(`n${index}.0`, `b${index}-0`), new Map());
   }
 
-  /** The process begins again, as its `start`-th, with what is durable. */
+  /** Restarts a node from its durable state, for the `start`-th time. */
   restart(node: SmallNode, index: number, start: number): SmallNode {
     const facts = new Map<string, string>();
     for (const [name, value] of changedMetadata(undefined, node.replica)) facts.set(name, value!);
@@ -113,25 +112,25 @@ export class Nodes {
     return this.#after(node, this.#engine.purge(node.replica, tombstones, LATER_MS, 0)).node;
   }
 
-  /** Makes own events of what no vector speaks for. */
+  /** Adopts orphans: records whose dots no version vector covers. */
   settle(node: SmallNode): Taken {
     if (node.replica.ahead.size === 0) return { node, events: [] };
     return this.#after(node, adoptOrphans(node.replica, viewOf(node), HASH, 1000));
   }
 
-  /** What `from` asks `to`. */
+  /** The sync request from `from` to `to`. */
   ask(node: SmallNode, from: number, to: number): Letter {
     return this.#letter('ask', from, to, encodeRequest(syncRequest(node.replica, `n${to}`)));
   }
 
-  /** What the node that an ask came to answers. */
+  /** The node's response to a sync request. */
   answer(node: SmallNode, { from, to, json }: Letter): Letter {
     const limits = { records: this.#pageRecords, bytes: BYTES };
     const page = this.#engine.serve(node.replica, viewOf(node), decodeRequest(json)!, limits);
     return this.#letter('page', to, from, encodeDelta(page));
   }
 
-  /** A page comes in, as `takePage` of the core takes one (core/gossip/session.ts). */
+  /** Merges a delta, as core/gossip/session.ts does. */
   take(node: SmallNode, letter: Letter): Taken {
     let known = this.#taken.get(node.id);
     if (known === undefined) this.#taken.set(node.id, (known = new Map()));
@@ -224,7 +223,7 @@ function order(a: RecordKey, b: RecordKey): number {
   return compareText(a.kind, b.kind) || compareText(a.id, b.id);
 }
 
-/** Everything that can make a difference to what a node does next. */
+/** A key that covers all state that can affect the node's next step. */
 function nodeText(replica: ReplicaState, records: ReadonlyMap<string, Record>): string {
   const { origin, seq, seen, floor, ahead, digest, peerDay, boot, generation, chains } = replica;
   const rows = [...records.values()].sort(order).map((record) => {
@@ -240,7 +239,7 @@ function nodeText(replica: ReplicaState, records: ReadonlyMap<string, Record>): 
   ]);
 }
 
-/** Maps inside written out. */
+/** Converts nested maps and objects to arrays, for JSON. */
 function plain(value: unknown): unknown {
   if (value instanceof Map) return sortedEntries(value).map(plain);
   if (Array.isArray(value)) return value.map(plain);

@@ -1,5 +1,5 @@
-// The small worlds that are explored whole: each is about one way in which things can meet.
-// Invariant: names are unique sentences.
+// The replication models for exhaustive search. Each targets one interaction of writes and faults.
+// Names must be unique.
 
 import { first, last } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';

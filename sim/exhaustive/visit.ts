@@ -1,14 +1,14 @@
-// Visits every state of a world, breadth first, so the first counterexample is a shortest one.
-// Invariant: equal states are visited once; the result is a function of the rules.
+// Deterministic breadth-first search of a model's states, so the first counterexample is a shortest
+// one. Each distinct state is expanded once.
 
 export interface Explored {
   /** Distinct states visited. */
   readonly states: number;
-  /** Steps taken, also those that led to a state already visited. */
+  /** Transitions taken, including those to states already visited. */
   readonly steps: number;
-  /** The longest of the shortest ways to a state. */
+  /** The greatest distance of any state from the initial one. */
   readonly depth: number;
-  /** False when the bound on states ended it. */
+  /** False if the search stopped early, at the state limit or a violation. */
   readonly isWhole: boolean;
   readonly broken?: { readonly promise: string; readonly story: readonly string[] };
 }
@@ -19,15 +19,15 @@ export interface Step<World> {
 }
 
 export interface Rules<World, S extends Step<World>> {
-  /** Everything that can happen next. */
+  /** All transitions from a state. */
   readonly stepsOf: (world: World) => readonly S[];
-  /** Equal texts, equal worlds. */
+  /** A key that identifies the state. */
   readonly textOf: (world: World) => string;
-  /** The promise that a step breaks. */
+  /** The invariant that a step violates, if any. */
   readonly judge: (step: S) => string | undefined;
 }
 
-/** `parent` and `name` tell how a state was come to. */
+/** A link in the path that led to a state. */
 interface Visit {
   readonly parent: Visit | undefined;
   readonly name: string;

@@ -1,22 +1,21 @@
-// A small world as a value: two or three nodes, the messages between them, what was written, and
-// how much may still go wrong. `actionsOf` gives everything that can happen next.
-// Invariant: what an action leads to is a function of the world and the action. Never here: in
-// which order worlds are visited (exhaustive.ts), which worlds there are (table.ts).
+// The state and transitions of a replication model: two or three nodes, the messages in flight, the
+// writes so far and the remaining fault budget. Transitions are deterministic. The invariants are
+// in exhaustive.ts and the models in table.ts.
 
 import { leqFields } from '../../core/crdt/merge.ts';
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import { dotText } from '../../core/crdt/version-vector.ts';
 import type { Letter, Nodes, SmallNode, Taken } from './node.ts';
 
-/** What remains to be done to a world: it ends when everything is zero. */
+/** How many actions of each kind may still occur. This keeps the state space finite. */
 export interface Budget {
-  /** Rounds: asks that any node may begin. */
+  /** Sync requests, by any node. */
   readonly asks: number;
   readonly losses: number;
   /** Messages that arrive a second time. */
   readonly copies: number;
   readonly restarts: number;
-  /** Backups that are put back; each node has the one it began with, or took before its writes. */
+  /** Restores, each of which resets a node to an empty database. */
   readonly restores: number;
   readonly purges: number;
 }
@@ -26,14 +25,14 @@ export interface SmallWrite {
   readonly node: number;
   readonly kind: string;
   readonly id: string;
-  /** The fields after it; undefined while it cannot be done. */
+  /** The fields after the write, or undefined if it is not possible in this state. */
   readonly fields: (before: Record | undefined) => Record['fields'] | undefined;
 }
 
-/** An event as everybody must know it. */
+/** A write that all nodes must eventually reflect. */
 export interface Event {
   readonly record: Record;
-  /** False once a restore has taken it from the only node that had it. */
+  /** False once a restore has erased its only copy. */
   readonly mustLast: boolean;
 }
 
@@ -41,14 +40,14 @@ export interface SmallWorld {
   readonly nodes: readonly SmallNode[];
   readonly letters: readonly Letter[];
   readonly events: ReadonlyMap<string, Event>;
-  /** By write, whether it was done. */
+  /** Whether each write has been done. */
   readonly done: readonly boolean[];
-  /** By node, its processes so far. */
+  /** How many times each node has restarted. */
   readonly starts: readonly number[];
   readonly budget: Budget;
 }
 
-/** A step that leads to another world. */
+/** A transition to another state. */
 export interface Action {
   readonly name: string;
   readonly to: SmallWorld;
@@ -74,7 +73,7 @@ export function firstWorld(
   };
 }
 
-/** Everything that can happen next. */
+/** All transitions from a state. */
 export function actionsOf(
   nodes: Nodes,
   writes: readonly SmallWrite[],
@@ -88,7 +87,7 @@ export function actionsOf(
   ];
 }
 
-/** Names a world: equal names, equal worlds. */
+/** A key that identifies the state. */
 export function worldText({ nodes, letters, events, done, starts, budget }: SmallWorld): string {
   const known = [...events].map(([dot, { record, mustLast }]) => {
     return `${dot}${mustLast ? '' : '?'}${JSON.stringify(record.fields)}`;
@@ -146,7 +145,7 @@ function arrival(nodes: Nodes, world: SmallWorld, letter: Letter, how: string): 
   return { name, to: { ...world, letters: withLetter(world.letters, answer) } };
 }
 
-/** A node may ask a peer when nothing between them is under way. */
+/** A node may send a peer a sync request only if it has none outstanding with that peer. */
 function asking(nodes: Nodes, world: SmallWorld): readonly Action[] {
   const { budget } = world;
   if (budget.asks === 0) return [];
@@ -187,7 +186,7 @@ function mishaps(nodes: Nodes, world: SmallWorld, at: number): readonly Action[]
   return actions;
 }
 
-/** Another process, on what is given to it; answers to the one before it reach nobody. */
+/** Restarts a node from the state `on`, and drops its previous process's syncs in flight. */
 function restarted(nodes: Nodes, world: SmallWorld, at: number, on: SmallNode): SmallWorld {
   const start = world.starts[at]! + 1;
   return {
@@ -200,7 +199,7 @@ function restarted(nodes: Nodes, world: SmallWorld, at: number, on: SmallNode): 
   };
 }
 
-/** After a restore: what nobody else holds need not last. */
+/** After a restore, events that no other node holds are allowed to be lost. */
 function forgotten(world: SmallWorld, at: number): SmallWorld {
   const others = world.nodes.filter((_, index) => index !== at);
   const events = new Map(world.events);

@@ -1,16 +1,16 @@
-// Chance by key: a draw is a function of (seed, stream, entity, index) and of nothing else, so that
-// taking one event out of a run leaves every other draw as it was. Integers only: mixing is the
-// finalizer of MurmurHash3 (public domain), exponential times come from a table.
-// A stream is a purpose ("network.delay"), an entity a node, link or client, an index its count.
-// Invariant: no state but the counters of a `Sequence`. Never here: the host's randomness, floats.
+// Keyed randomness: a draw depends only on (seed, stream, entity, index), so removing one event
+// from a run leaves all other draws unchanged. A stream is a purpose ("network.delay"), an entity
+// is a node, link or client, and the index counts its draws. The only state is a `Sequence`'s
+// counter. Results are integers: mixing uses the MurmurHash3 finalizer (public domain), and
+// exponential values come from a table.
 
-/** A purpose of draws; made once at module level by `stream`. */
+/** Identifies the purpose of a draw. Create it once, at module level, with `stream`. */
 export type Stream = number;
 
-/** Millionths: the unit of every probability in the simulator. */
+/** Probability 1. All probabilities in the simulator are in parts per million. */
 export const CERTAIN = 1_000_000;
 
-/** The stream of a name. Two purposes with one name share their draws, so names are unique. */
+/** Hashes a stream name. Names must be unique, or two purposes would share their draws. */
 export function stream(name: string): Stream {
   let hash = 0x811c9dc5;
   for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x01000193);
@@ -23,7 +23,7 @@ export class Draws {
   readonly #low: number;
   readonly #high: number;
 
-  /** `seed`: a safe integer that is not negative. */
+  /** `seed` is a non-negative safe integer. */
   constructor(seed: number) {
     this.seed = seed;
     this.#low = seed >>> 0;
@@ -45,18 +45,18 @@ export class Draws {
     return (word * 0x20_0000 + (more >>> 11)) % bound;
   }
 
-  /** Uniform in min … max, both included. */
+  /** Uniform in min … max, inclusive. */
   between(min: number, max: number, of: Stream, entity: number, index: number): number {
     return min + this.below(max - min + 1, of, entity, index);
   }
 
-  /** True with a probability of so many millionths. */
+  /** True with the given probability. */
   chance(millionths: number, of: Stream, entity: number, index: number): boolean {
     if (millionths <= 0) return false;
     return this.below(CERTAIN, of, entity, index) < millionths;
   }
 
-  /** An exponentially distributed whole number with this mean, never above 22 times the mean. */
+  /** An exponentially distributed integer, at most about 22 times the mean. */
   exponential(mean: number, of: Stream, entity: number, index: number): number {
     return exponentialOf(this.u32(of, entity, index), mean);
   }
@@ -70,13 +70,13 @@ export class Draws {
     return bytes;
   }
 
-  /** The draws of one entity of one stream, one after the other. */
+  /** Successive draws for one stream and entity. */
   sequence(of: Stream, entity: number): Sequence {
     return new Sequence(this, of, entity);
   }
 }
 
-/** Counts the index up by itself: for planning, and for what happens to an entity in one order. */
+/** Increments the index automatically. For planning, and for draws whose order is fixed. */
 export class Sequence {
   readonly #draws: Draws;
   readonly #stream: Stream;
@@ -128,7 +128,7 @@ const UP_TO_MEDIAN: readonly number[] = [
 ];
 const MEDIAN = 45_426;
 
-/** The distribution has no memory: whole medians by leading one bits, the rest from the table. */
+/** Memorylessness: leading one bits count whole medians, and the table supplies the rest. */
 function exponentialOf(word: number, mean: number): number {
   const medians = Math.clz32(~word);
   const rest = medians >= 31 ? 0 : mix(word) >>> 10;

@@ -1,8 +1,7 @@
-// What is going to happen, by time: a binary heap. Events of one moment happen in the order they
-// were scheduled, so the order is total.
-// Invariant: pops never go back in time.
+// The event queue: a binary heap ordered by virtual time. Simultaneous events run in the order they
+// were scheduled, so the order is total. Time never goes backward.
 
-/** One thing to come. `cancel` makes it a nothing; it stays in the heap until its time. */
+/** A scheduled event. `cancel` makes it a no-op, which stays in the heap until it is due. */
 export interface Timer {
   readonly atUs: number;
   cancel(): void;
@@ -38,12 +37,12 @@ export class Queue {
     return this.#heap.length;
   }
 
-  /** Time of the next event, or Infinity when nothing is left to happen. */
+  /** The time of the next entry, or Infinity if the queue is empty. */
   get nextUs(): number {
     return this.#heap[0]?.atUs ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Schedules; a moment in the past counts as now. */
+  /** Schedules an action. A time in the past means now. */
   add(atUs: number, action: () => void): Timer {
     const moment = Math.max(atUs, this.#nowUs);
     const entry = new QueueEntry(moment, this.#scheduled++, action);
@@ -61,7 +60,7 @@ export class Queue {
     return entry;
   }
 
-  /** Moves time to the next event and does it. False when nothing is left before `endUs`. */
+  /** Advances to the next event and runs it. Returns false if none is due by `endUs`. */
   runNext(endUs: number): boolean {
     for (let first = this.#heap[0]; first !== undefined; first = this.#heap[0]) {
       if (first.atUs > endUs) break;

@@ -1,8 +1,7 @@
-// Draws the space-time diagram on a canvas: lanes, bands, messages, events, broken promises.
-// What would cover what is already there is left out: of several messages between two lanes, or
-// events of one kind on a lane, that fall on one pixel, one is drawn. So the work depends on the
-// width of the window, not on the length of the run.
-// Invariant: reads the state, changes nothing of it.
+// Draws the space-time diagram on a canvas: lanes, bands, messages, events and violations. When
+// messages between two lanes, or events of one kind on a lane, fall on the same pixel, only one is
+// drawn, so the amount of drawing depends on the window's width rather than the run's length. It
+// never modifies the state.
 
 import type { Diagram } from '../trace/diagram.ts';
 import { arrowHead, type Colours, cross, fitText, hatch, symbol } from './shapes.ts';
@@ -10,7 +9,7 @@ import { BAND_COLOURS, type Item, messageEndUs, type State } from './state.ts';
 import { AXIS_PX, clockText, firstAt, GUTTER_PX, type Viewport } from './viewport.ts';
 
 const LOUD: ReadonlySet<string> = new Set(['crash', 'stop', 'start', 'disk', 'fault']);
-/** Distances of the grid that people read easily. */
+/** Round intervals for the grid lines. */
 const STEPS_US: readonly number[] = [
   ...[1, 2, 5, 10, 20, 50, 100, 200, 500].flatMap((count) => [count, count * 1e3]),
   ...[0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800].map((secs) => secs * 1e6),
@@ -151,7 +150,7 @@ function drawLanes(
     pen.fillStyle = colours('lane');
     pen.fillRect(GUTTER_PX, y, width, lane < diagram.nodeLanes ? 2 : 1);
   }
-  // A node that is down has no line.
+  // Erase the lane's line while the node is down.
   for (const { lane, fromUs, toUs } of diagram.outages) {
     const [left, right] = [view.x(fromUs), view.x(toUs)];
     pen.fillStyle = colours('surface');
@@ -167,7 +166,7 @@ function drawMessages(
 ): void {
   const { messages, lanes } = state.diagram;
   const last = new Map<number, number>();
-  // From far away messages are a texture behind the faults; from near each one counts.
+  // When zoomed out, messages fade to a background texture behind the faults.
   const isFar = view.usPerPx > 200_000;
   const alpha = isFar ? 0.2 : view.usPerPx > 50_000 ? 0.32 : 0.75;
   const [fromUs, toUs] = [view.fromUs, view.toUs];
@@ -195,7 +194,7 @@ export function isHiddenMessage({ diagram, hidden }: State, row: number): boolea
 
 let longest: { readonly of: Diagram; readonly us: number } | undefined;
 
-/** The longest a message took; so far before the window one may have been sent that ends in it. */
+/** The longest message latency: how far before the window a visible message may start. */
 export function longestUs(diagram: Diagram): number {
   if (longest?.of === diagram) return longest.us;
   let us = 0;
@@ -220,7 +219,7 @@ function arrow(
   const [x1, y1] = [view.x(messages.sentUs[row]!), view.y(messages.from[row]!)];
   let [x2, y2] = [view.x(messageEndUs(diagram, row)), view.y(messages.to[row]!)];
   if (isLost) {
-    // It never gets there: the line ends short of the other lane.
+    // A lost message's line stops short of the destination lane.
     const share = 0.62;
     [x2, y2] = [x1 + (x2 - x1) * share, y1 + (y2 - y1) * share];
   }

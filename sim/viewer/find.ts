@@ -1,5 +1,5 @@
-// Finding things: what lies under the pointer, what a search means, what is near in time.
-// Invariant: answers are items in the order of time.
+// Finds events and messages: under the pointer, by search query, or near another item. Lists are
+// returned in time order.
 
 import { isHiddenMessage, longestUs } from './draw.ts';
 import { type Item, messageEndUs, numberOf, type State, timeOf, wordsOf } from './state.ts';
@@ -8,7 +8,7 @@ import { firstAt, type Viewport } from './viewport.ts';
 const REACH_PX = 9;
 const MAX_HITS = 20_000;
 
-/** What is drawn nearest to a point: an event, or else a message. */
+/** The event nearest to a point, or else the nearest message. */
 export function itemAt(state: State, view: Viewport, x: number, y: number): Item | undefined {
   return eventAt(state, view, x, y) ?? messageAt(state, view, x, y);
 }
@@ -45,7 +45,7 @@ function messageAt(state: State, view: Viewport, x: number, y: number): Item | u
   return best && { kind: 'message', row: best.row };
 }
 
-/** Everything that holds all words of the query, by time. */
+/** The items that contain every word of the query, in time order. */
 export function search(state: State, query: string): readonly Item[] {
   const words = query
     .toLowerCase()
@@ -62,7 +62,7 @@ export function search(state: State, query: string): readonly Item[] {
   return found;
 }
 
-/** The events and messages around a moment, so many at most, by their place in the trace. */
+/** Up to `count` events and messages on each side of an item, in trace order. */
 export function near(state: State, item: Item, count: number): readonly Item[] {
   const { events, messages } = state.diagram;
   const number = numberOf(state, item);

@@ -1,6 +1,5 @@
-// The viewer's beginning: reads the diagram out of the page, and ties the pointer, the wheel, the
-// keys and the search box to what is shown.
-// Invariant: at most one redraw for each frame.
+// The viewer's entry point: reads the diagram from the page and wires up the pointer, wheel,
+// keyboard and search box. It redraws at most once per frame.
 
 import type { Diagram } from '../trace/diagram.ts';
 import { drawPicture } from './draw.ts';
@@ -35,7 +34,7 @@ const tip = byId('tip');
 const colourCache = new Map<string, string>();
 let isDrawPlanned = false;
 
-/** A colour of the page's style. */
+/** Looks up a color in the page's CSS custom properties. */
 function colours(name: string): string {
   let colour = colourCache.get(name);
   if (colour === undefined) {
@@ -58,7 +57,7 @@ function redraw(): void {
   });
 }
 
-/** Draws in CSS pixels on a canvas as fine as the screen. */
+/** Draws in CSS pixels on a canvas that has the screen's resolution. */
 function paint(
   canvas: HTMLCanvasElement,
   draw: (pen: CanvasRenderingContext2D, size: { width: number; height: number }) => void,
@@ -252,7 +251,7 @@ function listenToTheme(): void {
   });
 }
 
-/** `#t=12.5` shows that second, `#q=crash` searches, `#dark` and `#light` choose the colours. */
+/** Applies the URL fragment: `#t=12.5` (seconds), `#span=2`, `#q=crash`, `#dark` or `#light`. */
 function followAddress(): void {
   for (const [name, value] of new URLSearchParams(location.hash.slice(1))) {
     if (name === 't') view.goTo(Number(value) * 1_000_000, diagram.endUs / 100);

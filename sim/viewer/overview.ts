@@ -1,5 +1,5 @@
-// The strip below the picture: the whole run at a glance, how much happened when, what broke, and
-// which part of it is in view. Invariant: reads the state only.
+// The overview strip below the diagram: faults, event density and violations for the whole run, and
+// the part that is in view. It never modifies the state.
 
 import type { Colours } from './shapes.ts';
 import { BAND_COLOURS, type State } from './state.ts';
@@ -7,7 +7,7 @@ import type { Viewport } from './viewport.ts';
 
 const MARGIN_PX = 10;
 
-/** The moment at a place of the strip. */
+/** The time at position `x` of the strip. */
 export function overviewUs(x: number, width: number, endUs: number): number {
   return ((x - MARGIN_PX) / Math.max(1, width - 2 * MARGIN_PX)) * endUs;
 }

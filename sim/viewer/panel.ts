@@ -1,6 +1,6 @@
-// The column beside the picture: broken promises with their stories, what is chosen, what happened
-// around it, the legend with its switches, and facts of the run.
-// Invariant: texts of the run are set as text, never as mark-up.
+// The side panel: violations with their explanations, the selected item and its neighbors, the
+// legend with its toggles, and the run's metadata. Text from the run is always inserted as text,
+// never as markup.
 
 import { near } from './find.ts';
 import {
@@ -17,7 +17,7 @@ import { clockText } from './viewport.ts';
 
 const AROUND = 14;
 
-/** What the column asks of the page. */
+/** The panel's callbacks into the page. */
 export interface PanelHost {
   choose(item: Item): void;
   goTo(atUs: number): void;
@@ -113,7 +113,7 @@ function showNearby(state: State, host: PanelHost, selected: Item, section: HTML
   section.replaceChildren(element('h2', 'Before and after'), lines);
 }
 
-/** A distance in time with three digits that mean something. */
+/** Formats a signed time offset to about three significant digits. */
 function offsetText(us: number): string {
   const sign = us < 0 ? '−' : '+';
   const size = Math.abs(us);
@@ -180,7 +180,7 @@ export function showFacts({ diagram }: State): void {
   byId('facts').replaceChildren(element('h2', 'Run'), list);
 }
 
-/** What is switched off at first. */
+/** The kinds that are hidden initially. */
 export function quietKinds(): Set<string> {
   return new Set(QUIET);
 }

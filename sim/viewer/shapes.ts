@@ -1,12 +1,11 @@
-// The small shapes of the diagram: marks of events, arrow heads, crosses, hatching.
-// Invariant: each draws around the point it is given and nothing else.
+// Drawing primitives for the diagram: event symbols, arrowheads, crosses and hatching.
 
 import { SHAPES } from './state.ts';
 import { GUTTER_PX } from './viewport.ts';
 
 export type Colours = (name: string) => string;
 
-/** The mark of a kind of event, around a point. */
+/** Draws the symbol for a kind of event at a point. */
 export function symbol(
   pen: CanvasRenderingContext2D,
   kind: string,

@@ -1,5 +1,5 @@
-// What the viewer knows besides the diagram: what is chosen, found, hidden, pointed at.
-// Invariant: plain values; whoever changes one asks for a redraw.
+// The viewer's UI state: the selection, search hits, hidden kinds and hovered item. Code that
+// changes it must request a redraw.
 
 import type { Diagram } from '../trace/diagram.ts';
 
@@ -14,7 +14,7 @@ export interface State {
   readonly hidden: Set<string>;
   selected: Item | undefined;
   hovered: Item | undefined;
-  /** Rows of events that the search found, by time; the same for messages. */
+  /** The search results, in time order. */
   hits: readonly Item[];
   hit: number;
 }
@@ -35,7 +35,7 @@ export const SHAPES = {
   phase: 'good',
 } as const;
 
-/** Legend entries that are off until somebody wants them. */
+/** Legend entries that are off by default. */
 export const QUIET: readonly string[] = ['visible', 'note'];
 
 /** The colour variable of each kind of band. */
@@ -62,13 +62,13 @@ export function numberOf({ diagram }: State, { kind, row }: Item): number {
   return kind === 'event' ? diagram.events.number[row]! : diagram.messages.number[row]!;
 }
 
-/** Where a message ends; the edge of the run while it is under way. */
+/** When a message arrived or was lost, or the end of the run if it was still in flight. */
 export function messageEndUs({ messages, endUs }: Diagram, row: number): number {
   const end = messages.endUs[row]!;
   return end < 0 ? endUs : end;
 }
 
-/** An item in words: who, kind, what, details. */
+/** The text that describes an item. */
 export function wordsOf(
   { diagram }: State,
   { kind, row }: Item,

@@ -1,5 +1,5 @@
-// What of the diagram is in view: the mapping between virtual time and pixels, and between lanes and
-// rows. Invariant: the window lies within the run and is never empty.
+// The visible part of the diagram: maps virtual time and lanes to pixels. The window is never
+// empty, and stays within the run plus a margin.
 
 import type { Diagram } from '../trace/diagram.ts';
 
@@ -34,7 +34,6 @@ export class Viewport {
     this.toUs = this.#diagram.endUs + marginUs;
   }
 
-  /** Microseconds of one pixel. */
   get usPerPx(): number {
     return (this.toUs - this.fromUs) / this.#width;
   }
@@ -47,7 +46,7 @@ export class Viewport {
     return this.fromUs + (x - GUTTER_PX) * this.usPerPx;
   }
 
-  /** Middle of a lane. */
+  /** The y coordinate of a lane's center. */
   y(lane: number): number {
     const { nodeLanes } = this.#diagram;
     const stretch = this.#stretch();
@@ -81,7 +80,7 @@ export class Viewport {
     this.#top = Math.min(most, Math.max(0, this.#top + byPx));
   }
 
-  /** Brings a moment into the middle, near enough to see what is around it. */
+  /** Centers the view on a time, optionally with a new span. */
   goTo(atUs: number, spanUs: number = this.toUs - this.fromUs): void {
     this.#show(atUs - spanUs / 2, Math.max(SMALLEST_WINDOW_US, spanUs));
   }
@@ -99,14 +98,14 @@ export class Viewport {
     return nodeLanes * NODE_ROW_PX + (lanes.length - nodeLanes) * CLIENT_ROW_PX;
   }
 
-  /** Few lanes fill the height; many are scrolled. */
+  /** Stretches a few lanes to fill the height. Many lanes scroll instead. */
   #stretch(): number {
     const stretch = (this.#height - AXIS_PX - 8) / Math.max(1, this.#contentPx());
     return Math.min(2.2, Math.max(1, stretch));
   }
 }
 
-/** Index of the first value that is not less. */
+/** Binary search for the index of the first value that is not less than `value`. */
 export function firstAt(values: ArrayLike<number>, value: number): number {
   let [low, high] = [0, values.length];
   while (low < high) {
@@ -117,7 +116,7 @@ export function firstAt(values: ArrayLike<number>, value: number): number {
   return low;
 }
 
-/** A moment as text, as fine as the zoom asks for. */
+/** Formats a time with the precision that `stepUs` calls for. */
 export function clockText(atUs: number, stepUs: number): string {
   const sign = atUs < 0 ? '-' : '';
   const us = Math.abs(Math.round(atUs));
