@@ -51,11 +51,13 @@ test('lines of the log that the page of trouble explains are said by the code', 
 });
 
 test('files that the pages for contributors name are there', () => {
-  const lost = ['docs/architecture.md', 'docs/hacking.md'].flatMap((page) => {
-    const named = readFileSync(join(ROOT, page), 'utf8').matchAll(/`([\w./-]+\.ts)[`,]/g);
-    const found = [...named].map((match) => match[1]!);
-    return found.filter((file) => !isSource(file)).map((file) => `${page}: ${file}`);
-  });
+  const lost = ['docs/architecture.md', 'docs/replication.md', 'docs/hacking.md'].flatMap(
+    (page) => {
+      const named = readFileSync(join(ROOT, page), 'utf8').matchAll(/`([\w./-]+\.ts)[`,]/g);
+      const found = [...named].map((match) => match[1]!);
+      return found.filter((file) => !isSource(file)).map((file) => `${page}: ${file}`);
+    },
+  );
   assert.equal(lost, []);
 });
 

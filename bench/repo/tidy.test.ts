@@ -164,11 +164,12 @@ test('every ACME problem type is provoked by a test', () => {
 });
 
 test('every limit of the core is used', () => {
-  const table = readFileSync(join(ROOT, 'core/contract/limits.ts'), 'utf8');
+  const tables = ['core/lib/limits.ts', 'core/contract/limits.ts'];
+  const table = tables.map((path) => readFileSync(join(ROOT, path), 'utf8')).join('');
   const names = [...table.matchAll(/^ {2}(\w+): [\d_]+,$/gm)].map((match) => match[1]!);
   const unused = names.filter((name) => {
     return !SHIPPED.some(({ path, text }) => {
-      return path !== 'core/contract/limits.ts' && text.includes(`LIMITS.${name}`);
+      return !tables.includes(path) && text.includes(`LIMITS.${name}`);
     });
   });
   assert.equal(unused, []);
