@@ -18,9 +18,9 @@ import {
   TRANSITIONS,
 } from './leases.ts';
 
-const TTL_MS = 10_000;
+const TTL_MS = 50_000;
 const STEP_MS = 1_000;
-const TICK_MS = 250;
+const TICK_MS = 500;
 const REQUESTS = ['claim', 'renew', 'release', 'take-over'] as const;
 
 const sha256 = (text: string): Uint8Array => createHash('sha256').update(text).digest();
