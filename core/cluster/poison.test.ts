@@ -3,7 +3,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { rowOf } from '../../io/store/row.ts';
+import { rowOf } from '../../io/store/row-of.ts';
 import { replicaFrom } from '../crdt/metadata.ts';
 import type { Record } from '../crdt/record.ts';
 import { fromBase64Url } from '../lib/bytes.ts';

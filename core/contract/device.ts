@@ -4,10 +4,14 @@
 // tell two devices apart by any character. Never here: how a device shows that it has such a name
 // (io/validate/device-attest-01.ts).
 
-import type { Identifier, IdentifierReading } from './identifier.ts';
+import {
+  DEVICE_TYPES,
+  type DeviceType,
+  type Identifier,
+  type IdentifierReading,
+} from './identifier-type.ts';
 
-export const DEVICE_TYPES = ['permanent-identifier', 'hardware-module'] as const;
-export type DeviceType = (typeof DEVICE_TYPES)[number];
+export { DEVICE_TYPES, type DeviceType };
 
 export interface DeviceName extends Identifier {
   readonly type: DeviceType;

@@ -3,28 +3,17 @@
 // Invariant: every Identifier that leaves this file is canonical, so two are the same name exactly when
 // their text is the same. Never here: policy about which names we issue for.
 
-import { DEVICE_TYPES, type DeviceType, readDevice } from './device.ts';
+import { readDevice } from './device.ts';
+import {
+  DEVICE_TYPES,
+  type Identifier,
+  type IdentifierReading,
+  type IdentifierType,
+} from './identifier-type.ts';
 import { canonicalIp } from './ip-address.ts';
 import { readMailAddress } from './mail-address.ts';
 
-export type IdentifierType = 'dns' | 'ip' | 'email' | DeviceType;
-
-/**
- * A canonical name: lower-case A-labels, possibly with a leading `*.`, an RFC 5952 address, a mail
- * address, or what a device is called.
- */
-export interface Identifier {
-  readonly type: IdentifierType;
-  readonly value: string;
-}
-
-export type IdentifierReading =
-  | { readonly ok: true; readonly value: Identifier }
-  | {
-      readonly ok: false;
-      readonly problem: 'malformed' | 'unsupportedIdentifier' | 'rejectedIdentifier';
-      readonly reason: string;
-    };
+export type { Identifier, IdentifierReading, IdentifierType };
 
 /** Tested before lower-casing, which makes an ASCII k of the Kelvin sign (U+212A). */
 const LABEL = /^(?!-)[a-z0-9_-]{1,63}(?<!-)$/i;

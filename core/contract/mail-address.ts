@@ -2,7 +2,7 @@
 // Invariant: the domain is in lower case, the mailbox as it was ordered, since only its own server knows
 // whether case matters there.
 
-import type { IdentifierReading } from './identifier.ts';
+import type { IdentifierReading } from './identifier-type.ts';
 
 /** RFC 5321 §4.5.3.1, and what a path leaves to an address. */
 const MAX_MAILBOX = 64;
