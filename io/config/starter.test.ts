@@ -1,3 +1,6 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -5,9 +8,6 @@ import { canonicalIp } from '../../core/contract/ip-address.ts';
 import { readConfig } from './read.ts';
 import { type Answers, starterConfig } from './starter.ts';
 import { warningsOf } from './warnings.ts';
-
-/** Not in the working directory, where `npm start` may have created a CA. */
-const FILE = '/nonexistent/akamu.toml';
 
 const answers: fc.Arbitrary<Answers> = fc.record(
   {
@@ -24,19 +24,30 @@ const answers: fc.Arbitrary<Answers> = fc.record(
   { noNullPrototype: true },
 );
 
+// The checks look for a CA in the working directory, where `npm start` may have created one.
+let [home, empty] = ['', ''];
+test.before(() => {
+  [home, empty] = [process.cwd(), mkdtempSync(join(tmpdir(), 'akamu-starter-'))];
+  process.chdir(empty);
+});
+test.after(() => {
+  process.chdir(home);
+  rmSync(empty, { recursive: true });
+});
+
 test('whatever is answered, the server takes it without a warning, and takes what is commented', () => {
   fc.assert(
     fc.property(answers, (given) => {
       const text = starterConfig(given);
-      const read = readConfig(text, FILE);
+      const read = readConfig(text, 'akamu.toml');
       assert.ok(read.ok, JSON.stringify(read));
-      assert.equal(warningsOf({ ...read, file: FILE, text }), []);
+      assert.equal(warningsOf({ ...read, file: 'akamu.toml', text }), []);
       const { ca, server } = read.config;
       assert.equal(
         [ca[0]!.commonName, ca[0]!.organization, server.validationNetworks],
         [given.caName, given.organization, given.networks],
       );
-      const all = readConfig(text.replace(/^#(?! )/gm, ''), FILE);
+      const all = readConfig(text.replace(/^#(?! )/gm, ''), 'akamu.toml');
       assert.ok(all.ok, JSON.stringify(all));
     }),
   );
