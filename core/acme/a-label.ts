@@ -1,16 +1,16 @@
-// Internationalized labels as they stand in certificates (RFC 5890 §2.3.2.1): `xn--` and Punycode
-// (RFC 3492) of something that needs it. Clients that show names decode them, and some refuse what
-// does not. Invariant: no label passes that two programs could read as different names.
+// Validates internationalized labels (A-labels, RFC 5890 §2.3.2.1): `xn--` plus the Punycode (RFC
+// 3492) of non-ASCII text. Clients decode them for display, and some reject invalid ones.
+// Invariant: no label is accepted that two programs could read as different names.
 
 /** RFC 3492 §5. */
 const [BASE, T_MIN, T_MAX, SKEW, DAMP, INITIAL_BIAS, INITIAL_N] = [36, 1, 26, 38, 700, 72, 128];
 const MAX_CODE_POINT = 0x10ffff;
 const DIGITS = 'abcdefghijklmnopqrstuvwxyz0123456789';
 
-/** Blanks, controls and private characters; joiners have their use in some scripts. */
+/** Whitespace, control and private-use characters. Joiners are allowed: some scripts need them. */
 const INVISIBLE = /(?!\u200c|\u200d)[\p{Z}\p{Cc}\p{Cf}\p{Co}]/u;
 
-/** Why a label in lower case is no A-label; undefined when it is one, or does not claim to be. */
+/** Why a lower-case `xn--` label is invalid; undefined for valid A-labels and all other labels. */
 export function aLabelFault(label: string): string | undefined {
   if (!label.startsWith('xn--')) return undefined;
   const text = decode(label.slice(4));
@@ -24,7 +24,7 @@ export function aLabelFault(label: string): string | undefined {
   return isStable ? undefined : `"${label}" is not in normalized form (RFC 5891 §4.2)`;
 }
 
-/** RFC 3492 §6.2: the text behind the digits, or undefined. */
+/** Decodes Punycode (RFC 3492 §6.2); undefined if it is malformed. */
 function decode(encoded: string): string | undefined {
   const end = encoded.lastIndexOf('-');
   const points = end > 0 ? Array.from(encoded.slice(0, end), codeOf) : [];

@@ -1,6 +1,6 @@
-// The URL that names an account (RFC 8555 §7.1.2), which clients keep for good.
-// Invariant: which host it names means nothing. Where the CA gets another address its accounts stay,
-// and who signs with the key of an account has proven more than a URL can.
+// Account URLs (RFC 8555 §7.1.2), which clients store permanently.
+// Invariant: the host in the URL is ignored, so accounts survive a change of the CA's address. The
+// signature with the account key is what authenticates a request.
 
 import type { Policy } from '../contract/policy.ts';
 
@@ -10,7 +10,7 @@ export function accountUrl({ baseUrl }: Policy, id: string): string {
   return `${baseUrl}/acme/account/${id}`;
 }
 
-/** The id in an account URL of ours, whatever our address was; undefined where it is none. */
+/** The id in an account URL, whatever its base URL; undefined if it is not an account URL. */
 export function accountIdIn(url: string): string | undefined {
   return ACCOUNT_URL.exec(url)?.[1];
 }

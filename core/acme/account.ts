@@ -1,7 +1,7 @@
-// Accounts (RFC 8555 §7.3): creation, lookup by key, contacts, terms, deactivation. An account's id
-// derives from the key it was made with, so two nodes that register one key make one account.
-// Invariant: one key belongs to at most one account, also after a key change, of which a node may
-// not have heard: so it asks the members before it binds a key. Who is cut off binds it even so.
+// Accounts (RFC 8555 §7.3): creation, lookup by key, contacts, terms, deactivation. The id is
+// derived from the first key, so two nodes that register the same key create the same account.
+// Invariant: a key belongs to at most one account. A node may have missed a key change, so it syncs
+// with its peers before it binds a key. A partitioned node binds the key anyway.
 
 import type { Transaction } from '../contract/akamu.ts';
 import type { Actor } from '../contract/event.ts';
@@ -40,7 +40,7 @@ export function newAccount(call: Call): Outcome {
   const holder = accountOfKey(tx, key.thumbprint);
   if (holder.account !== undefined) return existing(tx, policy, holder.account);
   if (optionalBoolean(payload, 'onlyReturnExisting') === true) {
-    // Some clients ask this before they make any account, and must not wait for a node that is away.
+    // Some clients check this before every registration, so do not wait for unreachable nodes.
     throw problem('accountDoesNotExist', 'no account exists for this key', { asks: 'reachable' });
   }
   if (holder.former !== undefined) {
@@ -69,7 +69,7 @@ export function newAccount(call: Call): Outcome {
   });
 }
 
-/** POST account/{id} (§7.3.2, §7.3.6): update, deactivate, or look (POST-as-GET). */
+/** POST account/{id} (§7.3.2, §7.3.6): update, deactivate or fetch (POST-as-GET). */
 export function updateAccount({ tx, policy, signed, ids }: Call): Outcome {
   const account = ownAccount(signed!, ids[0]!);
   const { payload } = signed!;
@@ -98,7 +98,7 @@ export function listOrders({ tx, policy, signed, ids, query }: Call): Outcome {
     tx,
     pending.flatMap((order) => orderSpec(order).authorizations),
   );
-  // §7.1.2.1: orders that are invalid are left out.
+  // §7.1.2.1: invalid orders are omitted.
   const orders = page
     .filter((order) => orderStatus(tx, order) !== 'invalid')
     .map((order) => `${policy.baseUrl}/acme/order/${order.id}`);
@@ -107,21 +107,21 @@ export function listOrders({ tx, policy, signed, ids, query }: Call): Outcome {
   return answer(200, { body: { orders }, links: found.length > seen.length ? [next] : [] });
 }
 
-/** Writes the deactivation (§7.3.6). */
+/** Deactivates an account (§7.3.6). */
 export function deactivate(tx: Transaction, account: Draft, who: Actor): void {
   tx.put('account', account.id, { status: 'deactivated' });
   audit(tx, { kind: 'account-deactivated', account: account.id, ...who });
 }
 
-/** The id an account made with this key has. */
+/** The id of an account created with this key. */
 export function accountIdFor(primitives: Primitives, thumbprint: string): string {
   return toBase64Url(primitives.sha256(`account/${thumbprint}`).subarray(0, 20));
 }
 
 /**
- * Who holds a key: the account made with it, or the one that changed to it. `former` is the account
- * that had it and has another one now. Of a key that nobody here holds the members are asked first;
- * those that do not answer in time do not count, or a node that is cut off could make no account.
+ * Finds the account that holds a key, since its creation or since a key change. `former` is an
+ * account that has replaced this key. If no account is known, syncs with the peers first. Peers
+ * that time out are ignored, or a partitioned node could not create accounts.
  */
 export function accountOfKey(
   tx: Transaction,
@@ -137,7 +137,7 @@ export function isAccountKey(tx: Transaction, thumbprint: string): boolean {
   return knownHolder(tx, thumbprint).account !== undefined;
 }
 
-/** Where an account key may be written down. */
+/** The records that may bind a key to an account. */
 export function placesOfKey(tx: Transaction, thumbprint: string): readonly RecordKey[] {
   return [
     { kind: 'account', id: accountIdFor(tx.primitives, thumbprint) },
@@ -145,7 +145,7 @@ export function placesOfKey(tx: Transaction, thumbprint: string): readonly Recor
   ];
 }
 
-/** The account made with a key and the one that changed to it; `account` is who has it now. */
+/** The account created with a key, the one that changed to it, and its holder (`account`). */
 function knownHolder(
   tx: Transaction,
   thumbprint: string,
@@ -161,7 +161,7 @@ function knownHolder(
 }
 
 function existing(tx: Transaction, policy: Policy, account: Draft): Outcome {
-  // §7.3.6: a deactivated account is of no use to anybody, least of all to its key.
+  // §7.3.6: the key of a deactivated account is not accepted for anything.
   requireValid(tx, account);
   return answer(200, {
     body: accountBody(tx, policy, account),
@@ -169,7 +169,7 @@ function existing(tx: Transaction, policy: Policy, account: Draft): Outcome {
   });
 }
 
-/** How many of these orders make a page: whether one is invalid, its authorizations say. */
+/** How many of these orders fit on a page, given that their authorizations must be loaded too. */
 function pageLength(orders: readonly Draft[]): number {
   let toRead = 0;
   const end = orders.findIndex((order, index) => {
@@ -179,14 +179,14 @@ function pageLength(orders: readonly Draft[]): number {
   return end < 0 ? orders.length : end;
 }
 
-/** The signer's account, when the URL is its own. */
+/** The signer's account. Throws if the URL belongs to another account. */
 function ownAccount(signed: SignedRequest, id: string): Draft {
   const account = signed.account!;
   if (account.id !== id) throw problem('unauthorized', 'this URL belongs to another account');
   return account;
 }
 
-/** §7.3.2: everything else is ignored, another `status` and `orders` too. */
+/** §7.3.2: other members are ignored, including `orders` and any other `status`. */
 function change(tx: Transaction, account: Draft, payload: JsonObject): void {
   if (payload['status'] === 'deactivated') {
     deactivate(tx, account, { by: 'itself', via: 'acme' });
@@ -223,7 +223,7 @@ function readContacts(payload: JsonObject): string[] {
   if (contact.length > LIMITS.contacts) {
     throw problem('invalidContact', `an account can have at most ${LIMITS.contacts} contacts`);
   }
-  // getssl writes a blank behind the colon, and a client without an address nothing at all.
+  // getssl puts a space after the colon, and clients without an address send an empty one.
   const urls = (contact as string[]).map((url) => url.replace(/^(mailto:) +/i, '$1'));
   const given = urls.filter((url) => url !== '' && url.toLowerCase() !== 'mailto:');
   given.forEach(checkContact);

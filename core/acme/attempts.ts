@@ -1,9 +1,8 @@
-// When a challenge that failed is tried again (RFC 8555 §8.2). What a client publishes often shows a
-// moment later, and sometimes half a minute: name servers copy zones, ingress controllers start. So
-// the pauses double, up to the ten seconds that the RFC speaks of. How often it was tried stands in
-// the record, so that every node can tell a client when the next attempt is, and a node that takes over
-// or starts again goes on where the last one was.
-// Invariant: the pauses of one challenge never add up to `validationRetryMs`.
+// The retry schedule for failed challenges (RFC 8555 §8.2). A client's response can take up to half
+// a minute to appear, while name servers copy zones or ingress controllers start. So the delay
+// doubles, up to the RFC's ten seconds. The attempt count is in the record, so any node can tell
+// the client when to poll, and the schedule survives a takeover or a restart.
+// Invariant: the delays of one challenge add up to less than `validationRetryMs`.
 
 import type { Last } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
@@ -12,23 +11,23 @@ import type { Draft } from '../crdt/record.ts';
 const FIRST_PAUSE_MS = 500;
 const LONGEST_PAUSE_MS = 10_000;
 
-/** How many attempts have failed: each wrote its error. */
+/** The number of failed attempts: each one wrote a new version of `error`. */
 export function failuresOf({ fields }: Draft): number {
   return (fields['error'] as Last | undefined)?.version ?? 0;
 }
 
-/** The pause after so many failures. */
+/** The delay after this many failures. */
 export function pauseMs(failures: number): number {
   return Math.min(FIRST_PAUSE_MS * 2 ** (failures - 1), LONGEST_PAUSE_MS);
 }
 
-/** All pauses up to that one. */
+/** The sum of all delays up to and including that one. */
 export function pausesMs(failures: number): number {
   const doubled = Math.min(failures, Math.ceil(Math.log2(LONGEST_PAUSE_MS / FIRST_PAUSE_MS)));
   return FIRST_PAUSE_MS * (2 ** doubled - 1) + LONGEST_PAUSE_MS * (failures - doubled);
 }
 
-/** What a client is told that looks at a challenge under way: the next attempt is over by then. */
+/** Retry-After for a challenge in progress: long enough for the next attempt to have run. */
 export function retryAfterSecs(authorization: Draft): number {
   return Math.max(1, Math.ceil(pauseMs(failuresOf(authorization)) / 1000));
 }

@@ -1,8 +1,7 @@
-// The device-attest-01 challenge (draft-ietf-acme-device-attest-09 §5): the client's answer holds the
-// proof, so the challenge is decided with it, and the key that a device vouched for stands with the
-// authorization.
-// Invariant: a certificate that names a device has the key that was attested for its order. Never
-// here: formats of attestations (io/validate/device-attest-01.ts).
+// The device-attest-01 challenge (draft-ietf-acme-device-attest-09 §5). The client's response
+// contains the attestation, so the challenge is decided at once, and the attested key is stored in
+// the authorization. Attestation formats are in io/validate/device-attest-01.ts.
+// Invariant: a certificate that names a device has the key that was attested for its order.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { type DeviceName, isDevice, partsOf } from '../contract/device.ts';
@@ -27,7 +26,7 @@ import type { Call } from './request.ts';
 
 const TYPE = 'device-attest-01';
 
-/** Why a device can have no certificate here, whatever it attests. */
+/** Why policy rejects a device, regardless of its attestation. */
 export function refusalOfDevice(
   { attestation }: Policy,
   name: DeviceName,
@@ -46,7 +45,7 @@ export function refusalOfDevice(
   return { ok: false, problem: 'rejectedIdentifier', reason };
 }
 
-/** Decides a challenge that is pending by the client's answer to it. */
+/** Decides a pending challenge from the client's response. */
 export function takeAttestation(
   { tx, policy, signed }: Call,
   authorization: Draft,
@@ -79,7 +78,7 @@ export function takeAttestation(
   audit(tx, { kind: 'attestation-rejected', ...facts, detail: reading.reason });
 }
 
-/** Throws where the key of a request is not the one in the device that the order names. */
+/** Throws unless the CSR's key was attested by every device in the order. */
 export function requireAttestedKey(tx: Transaction, order: Draft, spkiHash: string): void {
   const { identifiers, authorizations } = orderSpec(order);
   const proofs = authorizationsOf(tx, authorizations).filter((proof) => proof !== undefined);

@@ -1,6 +1,6 @@
-// Authorizations (RFC 8555 §7.1.4, §7.5): creation, pre-authorization (§7.4.1), reuse,
-// deactivation (§7.5.2), and how one looks to its account.
-// Invariant: an authorization's identifier carries no `*.`; `wildcard` says it.
+// Authorizations (RFC 8555 §7.1.4, §7.5): creation, pre-authorization (§7.4.1), reuse, deactivation
+// (§7.5.2) and their JSON representation.
+// Invariant: an authorization's identifier never starts with `*.`; `wildcard` is set instead.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { isDevice } from '../contract/device.ts';
@@ -49,7 +49,7 @@ export function newAuthorization(call: Call): Outcome {
   if (payload === undefined) throw problem('malformed', 'new-authz requires a payload');
   const holder = signed!.account!;
   const reading = readCertifiable(policy, issuingCa(policy), holder, payload['identifier']);
-  // §7.4.1: 403 for what no certificate is issued for.
+  // §7.4.1: 403 for an identifier that the CA will not issue for.
   if (!reading.ok) {
     const unwilling = reading.problem === 'malformed' ? {} : { status: 403 };
     throw problem(reading.problem, reading.reason, unwilling);
@@ -76,7 +76,7 @@ export function newAuthorization(call: Call): Outcome {
   });
 }
 
-/** POST authz/{id}: look (POST-as-GET) or deactivate (§7.5.2). */
+/** POST authz/{id}: fetch (POST-as-GET) or deactivate (§7.5.2). */
 export function updateAuthorization({ tx, policy, signed, ids }: Call): Outcome {
   const authorization = ownAuthorization(tx, signed!.account!.id, ids[0]!);
   const { payload } = signed!;
@@ -91,8 +91,8 @@ export function updateAuthorization({ tx, policy, signed, ids }: Call): Outcome 
 }
 
 /**
- * For each name the id of an authorization of the account that is valid for `lastsMs` more (§7.1.4),
- * undefined where it has none. Whatever is not warm is asked of the database together, not name by name.
+ * For each name, the id of an authorization of this account that stays valid for `lastsMs`
+ * (§7.1.4), or undefined. Cache misses are loaded in one batch.
  */
 export function reusableAuthorizations(
   { tx, policy }: Call,
@@ -102,7 +102,7 @@ export function reusableAuthorizations(
   covers?: readonly Cover[],
 ): readonly (string | undefined)[] {
   const perName = identifiers.map((name) => covers ?? coversOf(policy, name));
-  // Most names of an order are in the same domains.
+  // The names of an order usually share parent domains.
   const all = [...new Map(perName.flat().map((cover) => [cover.key, cover])).values()];
   const found = findCovers({ tx, policy }, account, all, tx.now.wallMs + lastsMs);
   const byKey = new Map(all.map(({ key }, index) => [key, found[index]]));
@@ -129,7 +129,7 @@ function findCovers(
     const mayHaveMore = reusable.mayHaveMore(account, key, tx.now.wallMs);
     return mayHaveMore ? validSelection(tx, account, value) : undefined;
   });
-  // One finds that of a host and that of the domain of this name.
+  // One search finds the authorizations both for a host and for the domain of that name.
   const byName = new Map(searches.map((search) => [search?.name, search]));
   tx.need(
     [],
@@ -139,13 +139,13 @@ function findCovers(
     const search = searches[index];
     if (search === undefined) return good[index];
     const found = tx.select(search).map(({ id }) => id);
-    // What was found is as old as the search; whether it is still good the record itself says.
+    // Search results may be stale, so check the records themselves.
     authorizationsOf(tx, found);
     return found.find((id) => isReusable(tx, policy, id, untilMs, key));
   });
 }
 
-/** For how long an authorization must last to be used again: a client needs time for its order. */
+/** The minimum remaining lifetime for reuse: the client needs time to complete its order. */
 export function lastsFor({ orderExpiryMs, authorizationExpiryMs }: Policy): number {
   return Math.min(orderExpiryMs, authorizationExpiryMs / 2, LIMITS.reuseMinMs);
 }
@@ -157,7 +157,7 @@ export function createAuthorization(
   account: string,
   identifier: Identifier,
   subdomains = false,
-  /** Who asks for it alone, before any order (§7.4.1). */
+  /** The request, if this is a pre-authorization (§7.4.1). */
   asker?: Call['web'],
 ): string {
   const id = newObjectId(tx);
@@ -179,7 +179,7 @@ export function createAuthorization(
   return id;
 }
 
-/** The authorization, when it is this account's. */
+/** The authorization. Throws if it is missing or belongs to another account. */
 export function ownAuthorization(tx: Transaction, account: string, id: string): Draft {
   const authorization = tx.get('authorization', id);
   if (authorization === undefined) {
@@ -195,20 +195,20 @@ export function authorizationUrl(policy: Policy, id: string): string {
   return `${policy.baseUrl}/acme/authz/${id}`;
 }
 
-/** A challenge as its account sees it (§7.1.5, §8). */
+/** The JSON representation of a challenge (§7.1.5, §8). */
 export function challengeBody(policy: Policy, authorization: Draft, type: OfferedType): JsonObject {
   const status = challengeStatus(authorization, type);
   const atMs = registerMember(authorization, 'validated', 'atMs');
   const error = valueOf(authorization.fields['error']);
-  // Whoever has answered a mail in vain may answer it again.
+  // After a rejected email reply, the client may reply again.
   const mayAnswer = type === 'email-reply-00' && status === 'pending';
   const hasFailed = status === 'processing' || status === 'invalid' || mayAnswer;
   return {
     type,
     url: `${policy.baseUrl}/acme/chall/${authorization.id}/${type}`,
-    // Clients stop polling a challenge that is not pending, so it stays so until it is decided.
+    // Some clients stop polling unless the status is pending, so report that until it is decided.
     status: status === 'processing' ? 'pending' : status,
-    // Also where it means nothing: clients read all challenges before they choose one.
+    // Sent even if this type does not use it: clients parse all challenges before choosing one.
     token: authorizationSpec(authorization).token,
     ...(type === 'email-reply-00' && { from: policy.mail?.from ?? '' }),
     ...(type === 'dns-persist-01' && recordMembers(policy, authorizationSpec(authorization))),
@@ -248,8 +248,8 @@ function shownChallenges(authorization: Draft, made: AuthorizationSpec): readonl
 }
 
 /**
- * Wildcards can only be proven by DNS; an IP address only by what answers there (RFC 8738 §7); a device
- * only by whoever made it; a mail address by mail.
+ * The challenges to offer. Wildcards require DNS, IP addresses rule it out (RFC 8738 §7), devices
+ * require attestation, and email addresses require an email reply.
  */
 function challengesFor(
   policy: Policy,

@@ -1,6 +1,6 @@
-// Orders that are renewed without being asked (RFC 8739, "STAR"), as clients see them: what the
-// directory offers, what an order asks for and shows. Invariant: what is accepted can be kept up by the
-// CA as it is. Never here: the certificates (star-certificate.ts), their periods (core/object).
+// STAR orders (RFC 8739) as clients see them: the directory metadata and `auto-renewal`. See
+// star-certificate.ts for their certificates and core/object/auto-renewal.ts for their schedule.
+// Invariant: an order is accepted only if the CA, as configured now, can honor it.
 
 import type { Transaction } from '../contract/akamu.ts';
 import type { CaPolicy, Policy } from '../contract/policy.ts';
@@ -14,7 +14,7 @@ import { certificateSpec, orderSpec, storedStatus } from '../object/records.ts';
 import { optionalBoolean, optionalMember, optionalTime } from '../web/member.ts';
 import { type Problem, problem } from '../web/problem.ts';
 
-/** For the directory (§3.2); undefined where it is not offered. */
+/** The directory metadata (§3.2); undefined if auto-renewal is disabled. */
 export function offeredRenewal({ autoRenewal }: Policy): JsonObject | undefined {
   return (
     autoRenewal && {
@@ -25,7 +25,7 @@ export function offeredRenewal({ autoRenewal }: Policy): JsonObject | undefined 
   );
 }
 
-/** What a payload asks for (§3.1.1), if it does and that is offered. Throws malformed. */
+/** Parses `auto-renewal` (§3.1.1); undefined if it is absent or disabled. Throws malformed. */
 export function readAutoRenewal(
   { autoRenewal: offer }: Policy,
   ca: CaPolicy,
@@ -88,7 +88,7 @@ function requirePossible(
   }
 }
 
-/** What an order shows besides: undefined where it is none of these. */
+/** The extra members of a STAR order; undefined for other orders. */
 export function renewalBody(order: Draft, url: string): JsonObject | undefined {
   const { autoRenewal } = orderSpec(order);
   if (autoRenewal === undefined) return undefined;
@@ -113,19 +113,19 @@ export function canceledMsOf({ fields }: Pick<Draft, 'fields'>): number | undefi
   return canceled?.value.atMs;
 }
 
-/** Ends an order: nothing of it is made or shown any more. */
+/** Cancels an order: no more of its certificates are issued or served. */
 export function cancel(tx: Transaction, { id }: Draft): void {
   tx.put('order', id, { canceled: first(tx.timestamp(), { atMs: tx.now.wallMs }) });
 }
 
-/** The same for the order of a certificate that an operator has revoked. */
+/** Cancels the STAR order, if any, of a certificate that an operator has revoked. */
 export function cancelWith(tx: Transaction, certificate: Draft): void {
   const { renewalOf } = certificateSpec(certificate);
   const order = renewalOf === undefined ? undefined : tx.get('order', renewalOf);
   if (order !== undefined && canceledMsOf(order) === undefined) cancel(tx, order);
 }
 
-/** Whole seconds as the RFC has them; 0 where there are none. */
+/** Converts a member in whole seconds to milliseconds; 0 if it is absent. */
 function milliseconds(wish: JsonObject, name: string): number {
   const seconds = optionalMember(wish, name) ?? 0;
   if (Number.isSafeInteger(seconds) && (seconds as number) >= 0 && (seconds as number) < 2 ** 32) {
@@ -134,7 +134,7 @@ function milliseconds(wish: JsonObject, name: string): number {
   throw malformed(`"${name}" must be a number of seconds`);
 }
 
-/** Certificates know no fractions (RFC 5280 §4.1.2.5). */
+/** Certificates have no fractional seconds (RFC 5280 §4.1.2.5). */
 function wholeSecond(ms: number | undefined): number | undefined {
   return ms === undefined ? undefined : Math.floor(ms / 1000) * 1000;
 }

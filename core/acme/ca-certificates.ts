@@ -1,6 +1,6 @@
-// The CA's own certificates, for everybody: what operators hand out, and what programs fetch that
-// meet a certificate without those above it (RFC 5280 §4.2.2.1: one certificate in DER).
-// Invariant: nothing here touches a record. Never here: revocation lists of leaves (crl.ts).
+// Serves the CA's public certificates: for operators to distribute, and for programs that fetch a
+// missing issuer (RFC 5280 §4.2.2.1: one certificate in DER). The CRLs for leaves are in crl.ts.
+// Invariant: nothing here touches a record.
 
 import { type CaPolicy, caById, defaultCa, issuingCa, type Policy } from '../contract/policy.ts';
 import { assert } from '../lib/assert.ts';
@@ -17,8 +17,8 @@ export function askedCa({ policy, ids }: Call): CaPolicy {
 }
 
 /**
- * The CA that an order or a certificate is of; undefined when it is configured no more. Throws 503 where
- * it is an heir that this node has yet to open: the files of a CA come with the records, a moment later.
+ * The CA of an order or certificate; undefined if it is no longer configured. Throws 503 for a
+ * successor issuer that this node has not loaded yet: a CA's files replicate as records.
  */
 export function openedCa(policy: Policy, id: string): CaPolicy | undefined {
   const ca = caById(policy, id);
@@ -28,7 +28,7 @@ export function openedCa(policy: Policy, id: string): CaPolicy | undefined {
   throw problem('serverInternal', detail, { status: 503 });
 }
 
-/** GET /ca/issuer.cer: what signs leaves, the target of caIssuers in them. */
+/** GET /ca/issuer.cer: the certificate that signs leaves, and their caIssuers target. */
 export function issuingCertificate(call: Call): Outcome {
   const { chainPem, rootPem } = askedCa(call);
   return certificate(certificatesIn(chainPem + rootPem)[0]);
@@ -39,7 +39,7 @@ export function rootCertificate(call: Call): Outcome {
   return certificate(certificatesIn(askedCa(call).rootPem).at(-1));
 }
 
-/** GET /ca/root.crl: which issuing certificates below the root are revoked. */
+/** GET /ca/root.crl: the root's CRL, which lists revoked intermediates. */
 export function rootList(call: Call): Outcome {
   const { rootListDer } = askedCa(call);
   if (rootListDer === undefined) {
@@ -49,12 +49,12 @@ export function rootList(call: Call): Outcome {
   return current(fromBase64(rootListDer)!, 'application/pkix-crl');
 }
 
-/** GET /ca/root: the trust anchor, for operators to hand out. */
+/** GET /ca/root: the trust anchor in PEM, for operators to distribute. */
 export function rootPem(call: Call): Outcome {
   return current(askedCa(call).rootPem, 'application/x-pem-file');
 }
 
-/** GET /ca/chain: what follows a leaf. */
+/** GET /ca/chain: the chain that follows a leaf. */
 export function issuerChain({ policy }: Call): Outcome {
   return current(issuingCa(policy).chainPem, 'application/pem-certificate-chain');
 }
@@ -65,12 +65,12 @@ function certificate(base64: string | undefined): Outcome {
   return current(der, 'application/pkix-cert');
 }
 
-/** A cache asks before it answers: a CA that was renewed must not be hidden by its old certificate. */
+/** Caches must revalidate, or they would keep serving the old certificate of a renewed CA. */
 function current(body: string | Uint8Array, contentType: string): Outcome {
   return answer(200, { body, contentType, headers: { 'Cache-Control': 'no-cache' } });
 }
 
-/** The base64 of each block; these were written by this program. */
+/** The base64 of each PEM block. The input is this program's own output. */
 function certificatesIn(pem: string): readonly string[] {
   const blocks = pem.matchAll(/-----BEGIN CERTIFICATE-----([^-]+)-----END CERTIFICATE-----/g);
   return [...blocks].map(([, body]) => body!.replaceAll('\n', ''));

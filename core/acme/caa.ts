@@ -1,7 +1,7 @@
-// Which names CAA has to be asked about before a certificate is signed (RFC 8659 §4). A validation
-// has asked already, and that counts for a while and for the CA it was asked for: between it and an
-// order that uses the authorization again, weeks can pass and another CA can have become the default.
-// Invariant: no name is certified by a CA that its records did not allow within LIMITS.caaFreshMs.
+// Selects the names that need a CAA check before signing (RFC 8659 §4). Validation has already
+// checked CAA, but that result is good only for a limited time and for one CA: an authorization can
+// be reused weeks later, and the default CA may have changed by then.
+// Invariant: a CA certifies a name only if CAA allowed it within the last LIMITS.caaFreshMs.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { identifierKey, isWildcard } from '../contract/identifier.ts';
@@ -13,7 +13,7 @@ import type { Json } from '../lib/json.ts';
 import { authorizationsOf, caOf, nameKey, orderSpec, registerMember } from '../object/records.ts';
 import { accountUrl } from './account-url.ts';
 
-/** What has to be asked before this order's certificate is signed; nothing when all is fresh. */
+/** The CAA checks needed before this order is signed; none if all results are fresh. */
 export function caaQuestions(tx: Transaction, policy: Policy, order: Draft): CaaQuestion[] {
   const made = orderSpec(order);
   const { account, identifiers, authorizations } = made;
@@ -25,7 +25,7 @@ export function caaQuestions(tx: Transaction, policy: Policy, order: Draft): Caa
   const kept: readonly Json[] = Array.isArray(methods) ? methods : [];
   return identifiers.flatMap((identifier, index) => {
     const proof = proofs[index];
-    // Records of a domain say nothing of those that a name below it has.
+    // A CAA check of a parent domain does not cover its subdomains.
     const isOwn = proof !== undefined && nameKey(proof) === identifierKey(identifier);
     const isAsked = identifier.type === 'dns' || identifier.type === 'email';
     if (!isAsked || (isOwn && isFresh(proof, ca, tx.now.wallMs))) return [];
@@ -43,8 +43,8 @@ export function caaQuestions(tx: Transaction, policy: Policy, order: Draft): Caa
 }
 
 /**
- * How control of the names of an order was shown, by their place: for an order that renews itself, which
- * outlasts its authorizations.
+ * The challenge type that validated each name of an order, by index. STAR orders store this because
+ * they outlive their authorizations.
  */
 export function methodsOf(tx: Transaction, order: Draft): readonly (AttemptedType | null)[] {
   const proofs = authorizationsOf(tx, orderSpec(order).authorizations);
@@ -59,7 +59,7 @@ function knownMethod(type: Json | undefined): AttemptedType | undefined {
   return ATTEMPTED_TYPES.find((known) => known === type);
 }
 
-/** Whether the records were seen lately, and for this CA. Older nodes do not say for which. */
+/** Whether CAA was checked recently, and for this CA. Older versions do not record the CA. */
 function isFresh(authorization: Draft | undefined, ca: string, nowMs: number): boolean {
   if (authorization === undefined) return false;
   const atMs = Number(registerMember(authorization, 'validated', 'atMs') ?? 0);

@@ -1,7 +1,6 @@
-// Whether a certificate is revoked, of one certificate at a time: what an OCSP answer signs (RFC 6960
-// §2.2), and what programs can read as it is.
-// Invariant: nothing is called unknown before the members that may know it were asked.
-// Never here: signing, who may know (everybody may).
+// The revocation status of a single certificate, as public JSON. OCSP responses sign the same
+// information (RFC 6960 §2.2).
+// Invariant: a certificate is reported as unknown only after syncing with peers that may have it.
 
 import { formatTime } from '../lib/time.ts';
 import {
@@ -21,7 +20,7 @@ import type { Call } from './request.ts';
 export function certificateStatus(call: Call): Outcome {
   const { tx, ids } = call;
   const ca = askedCa(call);
-  // OpenSSL writes serial numbers in capitals.
+  // OpenSSL prints serial numbers in upper case.
   const certificate = issuedCertificate(tx, ids[1]!.toLowerCase());
   if (certificate === undefined || certificateSpec(certificate).ca !== ca.id) {
     throw problem('malformed', 'this certificate was not issued by this CA', { status: 404 });
@@ -31,7 +30,7 @@ export function certificateStatus(call: Call): Outcome {
   if (storedStatus(certificate, 'status') !== 'revoked') {
     return answer(200, { headers, body: { status: 'good', since: formatTime(notBeforeMs) } });
   }
-  // A peer that lies may say that a certificate is revoked, and not since when or why.
+  // A Byzantine peer may mark a certificate as revoked without a time or a reason.
   const atMs = registerMember(certificate, 'revocation', 'atMs');
   const reason = Number(revocationReason(certificate));
   const isKnown = Object.values(REVOCATION_REASONS).some((one) => one === reason);

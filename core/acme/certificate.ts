@@ -1,5 +1,5 @@
 // Certificates: download (RFC 8555 §7.4.2) and revocation (§7.6, RFC 5280 §5.3.1).
-// Invariant: revoking is a rung of a ladder; nothing takes it back.
+// Invariant: the status is monotonic, so a revocation cannot be undone.
 
 import type { Transaction } from '../contract/akamu.ts';
 import type { Actor } from '../contract/event.ts';
@@ -45,7 +45,7 @@ export function revokeCertificate(call: Call): Outcome {
     throw problem('autoRenewalRevocationNotSupported', detail);
   }
   const given = readReason(optionalMember(payload, 'reason'));
-  // Who only controls the names now never had the key: all that can be said is that the names moved.
+  // Control of the names is no evidence of key compromise, only that the names changed hands.
   const isHearsay = authority === 'names' && given === REVOCATION_REASONS.keyCompromise;
   const reason = isHearsay ? REVOCATION_REASONS.cessationOfOperation : given;
   const { account } = signed!;
@@ -57,8 +57,8 @@ export function revokeCertificate(call: Call): Outcome {
 }
 
 /**
- * Writes the revocation; false when nothing is left to write. Of one that was revoked before, all that
- * can be added is that its key is compromised.
+ * Revokes a certificate; returns false if nothing changed. If it is already revoked, the only
+ * possible change is to report its key as compromised.
  */
 export function revoke(tx: Transaction, certificate: Draft, reason: number, who: Actor): boolean {
   const isCompromise = reason === REVOCATION_REASONS.keyCompromise;
@@ -90,7 +90,7 @@ function download(
   return answer(200, {
     body: chainOf(policy, certificate, chain),
     contentType: 'application/pem-certificate-chain',
-    // No `up`, which is for formats with a single certificate: some clients POST to where it leads.
+    // No `up` link: that is for single-certificate formats, and some clients would POST to it.
     links: [
       {
         url: policy.baseUrl + certificatePath(order, certificate.id, alternate),
@@ -100,7 +100,7 @@ function download(
   });
 }
 
-/** PEM of a certificate and of those above it. */
+/** A certificate and its issuer chain, in PEM. */
 export function chainOf(
   policy: Policy,
   certificate: Draft,
@@ -133,8 +133,8 @@ function findCertificate(tx: Transaction, der: Uint8Array): Draft {
 }
 
 /**
- * §7.6: the account that ordered it or its own key, or else an account that controls all its names.
- * Throws unauthorized for all others.
+ * §7.6: a certificate may be revoked by the account that ordered it, with its own key, or by an
+ * account that is authorized for all its names. Throws unauthorized otherwise.
  */
 function authorityOver(call: Call, certificate: Draft): 'key' | 'names' {
   const { account, key } = call.signed!;

@@ -1,6 +1,6 @@
-// Challenges (RFC 8555 §7.5.1, §8): a client says it is ready, a validator probes, the result
-// decides the authorization. Invariant: only a POST with an object starts a validation; looking
-// (POST-as-GET) never does.
+// Challenges (RFC 8555 §7.5.1, §8): the client signals that it is ready, a validator checks its
+// response, and the result decides the authorization.
+// Invariant: only a POST with a JSON object starts a validation; POST-as-GET never does.
 
 import type { Transaction } from '../contract/akamu.ts';
 import type { InputOf } from '../contract/input.ts';
@@ -54,8 +54,8 @@ export function respondToChallenge(call: Call): Outcome {
 }
 
 /**
- * Takes in what a validator found. A result nobody waits for any more changes nothing, nor does one
- * that comes after another node may have begun anew.
+ * Applies a validation result. It is ignored if the challenge is no longer in progress, or if the
+ * lease has expired and another node may have taken over.
  */
 export function concludeValidation(
   tx: Transaction,
@@ -105,7 +105,7 @@ export function concludeValidation(
     tx.log('info', 'acme', 'validation failed', why);
     return;
   }
-  // The lease begins anew, or others would take over what this node is patient with.
+  // Renew the lease, or another node would take over while this one waits to retry.
   tx.put('authorization', id, { error, ...renewed(tx, authorization, at) });
   tx.emit({ kind: 'validate', authorization: id, request: { ...attempt, afterMs } });
   tx.log('debug', 'acme', 'validation failed; retrying', why);
@@ -121,14 +121,14 @@ function hasTime(
   return isSoon && pausesMs(failures) < validationRetryMs;
 }
 
-/** For which CA CAA has allowed the name: the default one, unless it was another when it was asked. */
+/** The CA that CAA was checked for: the default CA, unless that changed during validation. */
 function askedCa(policy: Policy, { caaIdentities }: ValidationRequest): string | undefined {
   const ca = issuingCa(policy);
   const isAsked = caaIdentities.length > 0 && String(caaIdentities) === String(ca.caaIdentities);
   return isAsked ? ca.id : undefined;
 }
 
-/** Asks for the probe of a challenge that is under way: at first, and again after a restart. */
+/** Restarts the validation of a challenge in progress, after a restart or a takeover. */
 export function validateAgain(tx: Transaction, policy: Policy, authorization: Draft): void {
   const type = activeChallenge(authorization);
   const account = tx.get('account', authorizationSpec(authorization).account);
@@ -165,7 +165,7 @@ function start(call: Call, authorization: Draft, account: Draft, type: OfferedTy
     takeAttestation(call, authorization, account);
     return;
   }
-  // The mail went out with the order; the answer comes by mail, and may still be on its way.
+  // The email was sent with the order. The reply comes by email and may still be in transit.
   if (type === 'email-reply-00') return;
   if (!policy.challengeTypes.includes(type)) {
     throw problem('unauthorized', `this CA no longer accepts ${type}; create a new order`);
@@ -181,7 +181,7 @@ function start(call: Call, authorization: Draft, account: Draft, type: OfferedTy
   tx.emit({ kind: 'validate', authorization: authorization.id, request });
 }
 
-/** Two nodes that did not know of each other may have begun with two challenges. */
+/** Checks the type's own status, because two nodes may have started different challenges. */
 function isUnderWay(authorization: Draft, type: OfferedType): boolean {
   if (type === 'email-reply-00') return isMailing(authorization);
   const isOpen = activeChallenge(authorization) !== undefined;

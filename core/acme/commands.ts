@@ -10,14 +10,14 @@ import { done, peersUnreachable, refusal } from '../runtime/result.ts';
 import { deactivate } from './account.ts';
 import { createKey, withdrawKey } from './external-account.ts';
 
-/** Who the log says it was, when it was whoever is on the host. */
+/** The actor that is logged for commands from the local host. */
 export const LOCAL = 'local operator';
 const ACCOUNT = /^[A-Za-z0-9_-]{1,128}$/;
-/** Bytes of a secret: as many as HS256 puts out (RFC 2104 §3). */
+/** The minimum secret length in bytes: the output size of HS256 (RFC 2104 §3). */
 const MIN_SECRET = 32;
-/** As [server.eab_keys] takes it. */
+/** The same syntax as in [server.eab_keys]. */
 const KID = /^[\x21-\x7e]{1,255}$/;
-/** Browsers take these out of a path, so nobody could withdraw such a key on the web page. */
+/** Browsers remove these from a path, so the web console could not revoke such a key. */
 const STEPS: readonly string[] = ['.', '..'];
 
 /** Creates an EAB key (RFC 8555 §7.3.4), for one account or for any number. `secret` is base64url. */
@@ -42,7 +42,7 @@ export function createEabKey(
       `send at least ${MIN_SECRET} bytes, base64url-encoded`,
     );
   }
-  // Whoever has it on another node would find that his secret is void.
+  // If the key ID is in use on another node, one of the two secrets would stop working.
   if (!tx.syncBarrier('a key is bound')) {
     return peersUnreachable('the key ID may be in use on another node');
   }
@@ -91,7 +91,7 @@ export function revokeEabKey(
   return done({ kid, status: 'revoked', usedBy, changed: isNew });
 }
 
-/** Refuses what this node does not know, once the cluster has been asked. */
+/** Reports an object as missing, but only after a sync barrier. */
 export function unknown(tx: Transaction, error: string, fix: string): Refusal {
   if (!tx.syncBarrier('a refusal')) return peersUnreachable(`${error} on this node`);
   const elsewhere = tx.isSingleNode ? '' : ', or try another node in case this one is partitioned';

@@ -1,8 +1,7 @@
-// Keys that were reported as compromised: by a revocation with that reason, from whoever has the key, or
-// an operator.
-// Such a key is certified never again, and opens no account (CA/Browser Forum BR 6.1.1.3). Clients
-// that keep their key when they renew would otherwise be back with it the next day.
-// Invariant: a key that is here stays here.
+// Keys that were reported as compromised, by a keyCompromise revocation from the key's holder or an
+// operator. Such a key is never certified again and cannot open an account (CA/Browser Forum BR
+// 6.1.1.3). Otherwise a client that reuses its key on renewal would soon be back with it.
+// Invariant: a report is permanent.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { first } from '../crdt/lattice.ts';
@@ -13,18 +12,18 @@ import { REVOCATION_REASONS } from '../object/revocation-reason.ts';
 
 export const COMPROMISED = 'this key was reported as compromised; generate a new key';
 
-/** Which record says that a key is compromised. `spkiHash`: as `KeyFacts` has it. */
+/** The record that marks a key as compromised. `spkiHash` is as in `KeyFacts`. */
 export function compromiseOf(spkiHash: string): RecordKey {
   return { kind: 'compromised-key', id: spkiHash };
 }
 
-/** Why a key cannot be used any more, for the client that brings it; undefined when it can. */
+/** The error detail for a compromised key; undefined if the key may be used. */
 export function compromiseRefusal(tx: Transaction, spkiHash: string): string | undefined {
   const { kind, id } = compromiseOf(spkiHash);
   return tx.get(kind, id) === undefined ? undefined : COMPROMISED;
 }
 
-/** Writes down that the key of a certificate is compromised. */
+/** Records that a certificate's key is compromised. */
 export function reportCompromise(tx: Transaction, certificate: Draft): void {
   const { kind, id } = compromiseOf(certificateSpec(certificate).spkiHash);
   const report = first(tx.timestamp(), { atMs: tx.now.wallMs, serial: certificate.id });
@@ -32,7 +31,7 @@ export function reportCompromise(tx: Transaction, certificate: Draft): void {
   if (tx.get(kind, id) === undefined) tx.put(kind, id, { made: report });
 }
 
-/** The same for certificates that an older version has revoked for this reason. */
+/** Does the same for certificates that an older version revoked for key compromise. */
 export function noteCompromises(tx: Transaction, serials: readonly string[]): void {
   tx.need(serials.map((id) => ({ kind: 'certificate', id })));
   const found = serials.map((id) => tx.get('certificate', id)).filter((one) => one !== undefined);
@@ -41,12 +40,12 @@ export function noteCompromises(tx: Transaction, serials: readonly string[]): vo
   for (const certificate of unnoted) reportCompromise(tx, certificate);
 }
 
-/** Whether a certificate was revoked for this reason, at once or later. */
+/** Whether a certificate's key was reported as compromised, at revocation or later. */
 export function isCompromised(certificate: Pick<Draft, 'fields'>): boolean {
   return certificate.fields['compromise'] !== undefined;
 }
 
-/** Why a certificate is revoked (RFC 5280 §5.3.1): a compromise found out later outweighs the rest. */
+/** The revocation reason (RFC 5280 §5.3.1). A later report of key compromise takes precedence. */
 export function revocationReason(certificate: Draft): Json | undefined {
   if (isCompromised(certificate)) return REVOCATION_REASONS.keyCompromise;
   return registerMember(certificate, 'revocation', 'reason');

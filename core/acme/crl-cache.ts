@@ -1,5 +1,5 @@
-// The revocation lists this process holds, by CA: which was ordered last, which is signed, and
-// whether something was revoked since. Invariant: a list is replaced only by one ordered later.
+// This process's CRL cache. For each CA: the latest CRL requested, its DER once it is signed, and
+// whether it is stale. Invariant: a CRL is replaced only by one that was requested later.
 
 interface Ordered {
   readonly number: number;
@@ -9,11 +9,10 @@ interface Ordered {
 
 interface List extends Ordered {
   readonly der?: Uint8Array;
-  /** A revocation came after this list was ordered. */
+  /** A certificate was revoked after this CRL was requested. */
   readonly stale: boolean;
 }
 
-/** The lists this process holds, by CA. */
 export class CrlCache {
   readonly #lists = new Map<string, List>();
 

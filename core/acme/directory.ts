@@ -1,4 +1,4 @@
-// What clients ask for first: the directory and its meta (RFC 8555 §7.1.1), and new-nonce (§7.2).
+// The directory and its metadata (RFC 8555 §7.1.1), and new-nonce (§7.2).
 // Invariant: nothing here touches a record.
 
 import { issuingCa } from '../contract/policy.ts';
@@ -42,7 +42,7 @@ export function directory({ policy }: Call): Outcome {
   });
 }
 
-/** HEAD answers 200, GET 204 (§7.2); the nonce and `no-store` are put on by the frame. */
+/** HEAD returns 200, GET 204 (§7.2). `frame` in routes.ts adds the nonce and `no-store`. */
 export function newNonce({ web }: Call): Outcome {
   return answer(web.method === 'HEAD' ? 200 : 204);
 }

@@ -1,16 +1,13 @@
-// External account binding (RFC 8555 §7.3.4). A key of the configuration becomes a record, with its
-// secret sealed, so that every node of a cluster knows it; and it is good for one account.
-//
-// In a cluster a configured key works while every node that has listed it still lists it, with the same
-// secret (core/object/eab-listing.ts). Removing it from one file disables it everywhere, and putting it
-// back enables it again. A single node goes by its config file.
-//
-// On two sides of a partition one key can be used twice. The earlier use stands; the other account
-// then counts as revoked on every node that knows of both, and for good, since uses only become
-// earlier. Nothing of it is lost, but it can do no more: its owner needs a new account key, and a
-// new external account key. So a key that was used may be revoked, but never deleted.
-//
-// Invariant: no secret leaves this file unsealed but as the key of a MAC, or hashed.
+// External account binding (RFC 8555 §7.3.4). An EAB key from the config file becomes a record with
+// a sealed secret, so that every node knows it. Unless it is shared, a key is for one account.
+// In a cluster a configured key works while every node that has listed it still lists it, with the
+// same secret (core/object/eab-listing.ts). Removing it from one file disables it everywhere, and
+// putting it back enables it again. A single node goes by its config file.
+// A key can be used once on each side of a partition. The earlier use wins, and the other account
+// counts as revoked on every node that knows of both. That is permanent, because a merge can only
+// make the first use earlier. No data is lost, but the owner needs a new account key and a new EAB
+// key. For this reason a used key may be revoked, but never deleted.
+// Invariant: a secret leaves this file only sealed, hashed or as a MAC key.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
@@ -35,11 +32,11 @@ import { optionalMember } from '../web/member.ts';
 import { problem, STALE } from '../web/problem.ts';
 import type { Call, SignedRequest } from './request.ts';
 
-/** What an account remembers of its binding. */
+/** The binding as it is stored in an account. */
 export interface Binding {
   readonly kid: string;
   readonly jws: Json;
-  /** The key was one for many accounts, so that its use by others takes nothing away. */
+  /** The key was shared, so its use by other accounts does not revoke this one. */
   readonly isShared?: true;
 }
 
@@ -87,7 +84,7 @@ export function bindExternalAccount(
   return { kid: inner.kid, jws: binding };
 }
 
-/** Makes a key that no configuration has; false when there is one of this identifier. */
+/** Creates a key that is not in a config file; false if the key ID is taken. */
 export function createKey(
   tx: Transaction,
   key: { readonly kid: string; readonly content: Uint8Array; readonly isShared: boolean },
@@ -106,17 +103,17 @@ export function createKey(
   return true;
 }
 
-/** What came of a withdrawal. */
+/** The result of revoking a key. */
 export interface Withdrawal {
-  /** The account that had used the key before; it stays what it is. */
+  /** The account that had used the key. It is not affected. */
   readonly usedBy: Json;
-  /** False when it was withdrawn already. */
+  /** False if the key was already revoked. */
   readonly isNew: boolean;
 }
 
 /**
- * Withdraws a key for good; undefined when neither records nor the configuration know it. `by`: who
- * wanted it, for the log.
+ * Revokes a key permanently; undefined if it is neither stored nor configured. `by` is the actor
+ * for the audit log.
  */
 export function withdrawKey(tx: Transaction, kid: string, by: string): Withdrawal | undefined {
   const id = externalKeyId(tx.primitives, kid);
@@ -150,7 +147,7 @@ export function disableIfRemoved(tx: Transaction, row: Draft): void {
   const [{ policy }, { node }] = [tx, tx.node.options];
   const { id } = row;
   if (row.fields['listed'] === undefined || isConfigured(tx, policy, id)) return;
-  // The row is as old as its load.
+  // The row may be stale, so read the record again.
   const listed = relisted(tx.get('eab', id), node, REMOVED);
   if (listed === undefined) return;
   tx.put('eab', id, { listed });
@@ -209,7 +206,7 @@ function secretOf(tx: Transaction, kid: string, record: Draft | undefined): Uint
   };
   if (configured === undefined && entriesOf(record).length === 0) return stored('secret');
   if (tx.isSingleNode) return configured;
-  // This node's file counts at once, before the chore has recorded it.
+  // This node's config file applies at once, even before the job has recorded it.
   const own = configured === undefined ? REMOVED : fingerprintOf(tx, id, configured);
   const agreed = agreedFingerprint(relisted(record, node, own) ?? entriesOf(record));
   const candidates = configured ? [configured] : [stored('secret'), stored('replacement')];
@@ -222,7 +219,7 @@ function fingerprintOf({ primitives }: Transaction, id: string, secret: Uint8Arr
   return toBase64Url(hash).slice(0, LISTING_CHARACTERS);
 }
 
-/** Whether it was made for any number of accounts, while the CA ran. */
+/** Whether the key was created by a command, for any number of accounts. */
 function isForMany(record: Draft): boolean {
   return registerMember(record, 'made', 'isShared') === true;
 }

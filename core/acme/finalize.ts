@@ -1,6 +1,6 @@
-// Finalizing an order (RFC 8555 §7.4): the CSR is checked and decided on once, the CA signs, the
-// certificate is stored. Invariant: an order that has a CSR never takes another one, and asking
-// again with the same one gets the same answer.
+// Finalizes an order (RFC 8555 §7.4): checks and stores the CSR, has the CA sign, and stores the
+// certificate.
+// Invariant: an order accepts only one CSR, and repeating the request returns the same response.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { isDevice } from '../contract/device.ts';
@@ -65,7 +65,7 @@ export function finalizeOrder({ tx, policy, signed, ids }: Call): Outcome {
   if (status === 'invalid' && error !== undefined) {
     const { type, detail } = valueOf(error) as { type: string; detail: string };
     const why = issueProblemOf(type);
-    // Clients repeat what is answered with 500, and nothing will change here: they are shown the order.
+    // Clients retry a 500, but this failure is final, so a retry gets the invalid order instead.
     const isDecided = Number(registerMember(order, 'csr', 'atMs')) < tx.startedMs;
     if (why !== 'serverInternal' || !isDecided) throw problem(why, detail);
   }
@@ -80,7 +80,7 @@ export function resumeIssuance(tx: Transaction, order: Draft): void {
   if (denial !== undefined) fail(tx, order, denial);
 }
 
-/** Has the certificates made of orders whose entries are in the log by now. */
+/** Requests the certificates of orders whose entries are now in the issuance log. */
 export function requestProven(tx: Transaction, orders: readonly ProvenOrder[]): void {
   const { policy } = tx;
   loadForGate(
@@ -95,7 +95,7 @@ export function requestProven(tx: Transaction, orders: readonly ProvenOrder[]): 
   }
 }
 
-/** Takes in what the CA made of a CSR, while it is the order's and the order this node's. */
+/** Applies the signer's result, if the order still has this CSR and this node has its lease. */
 export function concludeIssuance(
   tx: Transaction,
   {
@@ -113,7 +113,7 @@ export function concludeIssuance(
     return;
   }
   if (leaveToKeepers(tx, policy, order)) return;
-  // The CSR's own stamp: whichever CSR a merge keeps, the certificate that goes with it is kept too.
+  // Use the CSR's timestamp, so that a merge keeps the certificate that matches the winning CSR.
   const { at } = order.fields['csr'] as First;
   // The policy may have changed, or the key been reported, during the CAA lookup.
   const spkiHash = 'certificate' in given ? given.certificate.spkiHash : undefined;
@@ -146,7 +146,7 @@ export function concludeIssuance(
   audit(tx, { kind: 'certificate-issued', serial, order: id, account, names: label });
 }
 
-/** Has the log take in an entry; undefined while the order has to wait for that. */
+/** Submits an entry to the issuance log. Returns an error, or undefined while the order waits. */
 function logged(
   tx: Transaction,
   order: Draft,
@@ -183,7 +183,7 @@ function writeCertificate(tx: Transaction, serial: string, fields: Draft['fields
 }
 
 function decide(tx: Transaction, policy: Policy, order: Draft, request: JsonObject): void {
-  // One stamp for both: where two nodes decide, one of them has CSR and lease.
+  // One timestamp for both: if two nodes finalize, the same one wins the CSR and the lease.
   const at = tx.timestamp();
   const isRenewed = orderSpec(order).autoRenewal !== undefined;
   const methods = isRenewed ? { methods: methodsOf(tx, order) } : {};
@@ -205,7 +205,7 @@ function notReady(status: string): Error {
     ['valid', 'its certificate was issued for a different CSR'],
   ]).get(status);
   const detail = why === undefined ? `the order is ${status}` : `the order is ${status}: ${why}`;
-  // Its maker may have shown it as ready, and died before anybody else heard of that.
+  // Its creator may have reported it as ready and crashed before replicating that.
   return problem('orderNotReady', detail, { isForMaker: status === 'pending' });
 }
 
@@ -220,7 +220,7 @@ function checkCsr(tx: Transaction, account: Draft, order: Draft, csr: string): J
   if (mistake !== undefined) throw problem('badCSR', mistake);
   if (devices.length > 0) requireAttestedKey(tx, order, spkiHash);
   tx.need([compromiseOf(spkiHash), ...placesOfKey(tx, thumbprint)]);
-  // §11.1: with a certificate for it, whoever has the key of an account could speak for its hosts.
+  // §11.1: a certificate for an account key would let that key impersonate the certified hosts.
   // The requester's own key is compared directly, in case the record that indexes it was lost.
   if (accountKey(account).thumbprint === thumbprint || isAccountKey(tx, thumbprint)) {
     throw problem('badCSR', 'the CSR must not use an account key; generate a separate key');

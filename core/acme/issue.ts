@@ -1,5 +1,5 @@
-// Takes an order to the signer: loads what the gate (gate.ts) needs, asks it, and emits the `issue` effect.
-// Invariant: no other file emits that effect (bench/repo/gate.test.ts).
+// Takes an order to the signer: loads what the gate (gate.ts) needs, asks it, and emits the `issue`
+// effect. Invariant: no other file emits that effect (bench/repo/gate.test.ts).
 
 import type { Transaction } from '../contract/akamu.ts';
 import { isDevice } from '../contract/device.ts';
@@ -82,9 +82,9 @@ function keyOf(tx: Transaction, order: Draft): Omit<SubjectKey, 'isCompromised'>
 }
 
 /**
- * What the CA is asked for an order whose CSR is decided: a function of what was settled when the
- * order was made, and so the same on every node. When it became ready would not do: on two sides of
- * a partition its names can be validated at two moments.
+ * The signing request for a finalized order. It depends only on the CSR and on what was fixed when
+ * the order was created, so it is the same on every node. The time at which the order became ready
+ * would not be: each side of a partition can validate its names at a different time.
  */
 function issueRequest(order: Draft): IssueRequest {
   const made = orderSpec(order);

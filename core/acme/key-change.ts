@@ -1,5 +1,5 @@
-// Account key rollover (RFC 8555 §7.3.5). Invariant: the new key has signed, and belongs to no
-// account; the old one never opens another account.
+// Account key rollover (RFC 8555 §7.3.5). Invariant: the new key has signed the request and belongs
+// to no account, and the old key can never create another account.
 
 import { first, last } from '../crdt/lattice.ts';
 import { audit } from '../object/audit-trail.ts';
@@ -53,8 +53,8 @@ export function changeKey(call: Call): Outcome {
   }
   requireRoomForKey(call, account);
   const at = tx.timestamp();
-  // A key the account had before is bound to it already, and what is decided first stays. It is written
-  // first, so that no node knows of the account with this key and cannot find it by the key.
+  // A key that the account had before is already bound to it, and that binding is immutable. Write
+  // the binding first, so that any node that sees the new key can also look up the account by it.
   if (holder.former === undefined) {
     tx.put('key', key.thumbprint, { account: first(at, account.id) });
   }

@@ -1,7 +1,6 @@
-// Orders whose certificate comes out of the issuance log (Merkle Tree Certificates): the CA says what has
-// to be in the log, the order's record takes that to whoever writes the log, and once the log is signed,
-// the CA makes the certificate of the proof.
-// Invariant: an order gets one entry, however often and by whomever its certificate is asked for.
+// Orders for Merkle Tree Certificates. The CA builds a log entry, the order record replicates it to
+// the log's writer, and once the log is signed, the CA builds the certificate from the proof.
+// Invariant: an order gets one entry, however often and on whichever nodes it is issued.
 
 import type { Context, Transaction } from '../contract/akamu.ts';
 import type { LogProof } from '../contract/issuance.ts';
@@ -17,34 +16,34 @@ import { orderIn, orderName, placeKey, placeOf } from '../issuance-log/rows.ts';
 import { toBase64 } from '../lib/bytes.ts';
 import { caOf, orderSpec } from '../object/records.ts';
 
-/** The certificate of an order can be asked for again, with this. */
+/** An order with the inclusion proof that its certificate needs. */
 export interface ProvenOrder {
   readonly order: Draft;
   readonly proof: LogProof;
 }
 
 /**
- * Whether the certificate of an order comes out of a log that this node does not keep, or not now: then it
- * waits for one that does. One that has expired waits no longer.
+ * Whether an order needs the issuance log while this node has no replica of it. Such an order waits
+ * for a node that has one, until it expires.
  */
 export function isForKeepers({ now }: Transaction, policy: Policy, order: Draft): boolean {
   const made = orderSpec(order);
-  // Where there has never been a log, a CA of its own can have that name.
+  // If the log was never enabled, an ordinary CA may have the same id.
   const isOfLog = caOf(made) === LOG_CA && !caById(policy, LOG_CA)?.chainPem;
   return isOfLog && policy.log === undefined && now.wallMs < made.expiresMs;
 }
 
-/** An order record was written, or came: its entry may have to get into the log. */
+/** Queues the entry, if any, of an order that was just written or merged. */
 export function noteEntry(node: Context, { id, fields }: Pick<Record, 'id' | 'fields'>): void {
   if (fields['entry'] === undefined || fields['status'] !== 'processing') return;
   logOf(node)?.log.lacksOrder(orderName(id, (fields['entry'] as First).at), node.now.monoMs);
 }
 
-/** Has an entry written for an order of this node. Returns why that cannot be. */
+/** Queues the entry of an order that this node is issuing. Returns an error detail on failure. */
 export function awaitEntry(tx: Transaction, order: Draft, entry: string): string | undefined {
   const keeper = logOf(tx.node);
   if (keeper === undefined) return 'the issuance log is disabled';
-  // The stamp of the CSR: whichever CSR a merge keeps, its entry is kept too.
+  // Use the CSR's timestamp, so that a merge keeps the entry that matches the winning CSR.
   const { at } = order.fields['csr'] as First;
   const name = orderName(order.id, at);
   const { kind, id } = placeKey(keeper.log.policy.id, name);
@@ -77,7 +76,7 @@ export function takeProvenOrders(
     return at < 0 ? [] : [{ name, place, at }];
   });
   const done = all.slice(0, LIMITS.provenOrders);
-  // At once: each that is not warm would begin all of this anew.
+  // Load them in one batch: each cache miss would restart the transaction.
   tx.need(done.map(({ name }) => ({ kind: 'order', id: orderIn(name)! })));
   for (const { name, place, at } of done) {
     const order = tx.get('order', orderIn(name)!);

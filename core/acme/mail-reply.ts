@@ -1,7 +1,7 @@
-// The email-reply-00 challenge (RFC 8823): one part of the token goes by mail, the other with the
-// challenge, and who has both answers by mail. This is what becomes of an answer; any node takes it.
-// Invariant: an address is proven by its own mail and both parts alone, and a wrong digest ends the
-// challenge, so nobody can guess (§6). Never here: reading and sending mails (io/validate).
+// The email-reply-00 challenge (RFC 8823). One part of the token is sent by email and the other in
+// the challenge. Any node can process the reply. Parsing and sending email is in io/validate.
+// Invariant: only a reply from the address itself, derived from both parts, validates it. A wrong
+// digest invalidates the challenge, which prevents guessing (§6).
 
 import type { Transaction } from '../contract/akamu.ts';
 import { type IdentifierReading, unsupported } from '../contract/identifier.ts';
@@ -25,19 +25,19 @@ import { accountUrl } from './account-url.ts';
 import type { Call } from './request.ts';
 
 const TYPE = 'email-reply-00';
-/** What `Transaction.newId` makes: 128 bits, as §3 wants at least. */
+/** The length of `Transaction.newId()`: 128 bits, the minimum in §3. */
 const SECRET = 22;
 const TOKEN = /^[\w-]{44,64}$/;
 
 /**
- * Part 1: which authorization it is, and its secret. The characters are whole groups of four, so that it
- * is the same whether a client joins both parts as text or as the bytes that they stand for.
+ * Token part 1: the authorization's id and secret. Its length is a multiple of four, so the result
+ * is the same whether a client joins the two parts as text or as decoded bytes.
  */
 function mailToken(authorization: Draft): string {
   return authorization.id + authorizationSpec(authorization).mailSecret;
 }
 
-/** Why an identifier of this type can have no certificate here, whoever reads its mail. */
+/** Why policy rejects an email identifier, regardless of validation. */
 export function refusalOfAddress(
   { mail }: Policy,
   reading: IdentifierReading,
@@ -50,7 +50,7 @@ export function refusalOfAddress(
   return { ok: false, problem: 'rejectedIdentifier', reason };
 }
 
-/** Has the mail sent that asks whoever reads it for an answer (§3.1). */
+/** Has the challenge email sent (§3.1). */
 export function askByMail({ tx, policy, signed }: Call, id: string): void {
   const authorization = tx.get('authorization', id)!;
   const owner = claimed(tx, authorization);
@@ -59,7 +59,7 @@ export function askByMail({ tx, policy, signed }: Call, id: string): void {
   tx.emit({ kind: 'validate', authorization: id, request });
 }
 
-/** What the validator needs to send it. */
+/** The request that makes the validator send the challenge email. */
 export function mailRequest(
   { now }: Transaction,
   policy: Policy,
@@ -79,20 +79,20 @@ export function mailRequest(
   };
 }
 
-/** §3, item 6: of both parts together. */
+/** §3, item 6: the key authorization uses both parts of the token. */
 function keyAuthorization(authorization: Draft, account: Draft): string {
   const { token } = authorizationSpec(authorization);
   return `${mailToken(authorization)}${token}.${accountKey(account).thumbprint}`;
 }
 
 export interface MailReplyCommand {
-  /** Part 1 of the token, as its subject has it. */
+  /** Token part 1, from the Subject header. */
   readonly token: string;
-  /** Who has written it. */
+  /** The sender. */
   readonly from: string;
-  /** What stands between the lines of its ACME RESPONSE. */
+  /** The content of the ACME RESPONSE block. */
   readonly response?: string;
-  /** Why it proves nothing, whatever it says. */
+  /** Why the email cannot be trusted, whatever it contains. */
   readonly fault?: string;
 }
 
@@ -134,14 +134,14 @@ export function takeMailReply(tx: Transaction, reply: MailReplyCommand, by: stri
   return judged(true, `${made.identifier.value} is validated`);
 }
 
-/** The authorization whose mail had this subject. */
+/** The authorization whose challenge email had this token. */
 function askedBy(tx: Transaction, token: string): Draft | undefined {
   if (!TOKEN.test(token)) return undefined;
   const authorization = tx.get('authorization', token.slice(0, -SECRET));
   return authorization && mailToken(authorization) === token ? authorization : undefined;
 }
 
-/** Why the mail says nothing about the address, if so: then another one may still do. */
+/** Why this reply is unusable, if it is. The challenge then stays open for another reply. */
 function doubtAbout(
   { from, response, fault }: MailReplyCommand,
   { identifier: { value } }: AuthorizationSpec,

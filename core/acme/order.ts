@@ -1,6 +1,6 @@
-// Orders (RFC 8555 §7.1.3, §7.4): creation with reuse of valid authorizations, and how an order
-// looks to its account. Invariant: a stored order never holds a status that depends on time or on
-// its authorizations. Never here: finalizing (finalize.ts), proving control (challenge.ts).
+// Orders (RFC 8555 §7.1.3, §7.4): creation, with reuse of valid authorizations, and their JSON
+// representation. See finalize.ts for finalization and challenge.ts for validation.
+// Invariant: the stored status never depends on the time or on the order's authorizations.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { isDevice } from '../contract/device.ts';
@@ -59,7 +59,7 @@ export function newOrder(call: Call): Outcome {
   const fresh = identifiers.filter((_, index) => reused[index] === undefined);
   requireRoomForMail(call, signed!.account!, fresh);
   const authorizations = identifiers.map((identifier, index) => {
-    // An attestation is good for one key, and so for the order that it was made for.
+    // An attestation covers one key, so it cannot be reused for another order.
     const held = isDevice(identifier) ? undefined : reused[index];
     return held ?? authorize(call, identifier, ancestors);
   });
@@ -74,7 +74,7 @@ export function newOrder(call: Call): Outcome {
     ...(autoRenewal === undefined && period),
     authorizations,
     createdMs: tx.now.wallMs,
-    // It is of no use without its authorizations, nor for a period that is over.
+    // An order cannot outlive its authorizations or the requested validity period.
     expiresMs:
       autoRenewal?.endMs ??
       Math.min(tx.now.wallMs + policy.orderExpiryMs, period.notAfterMs ?? Infinity, ...expiries),
@@ -92,7 +92,7 @@ export function newOrder(call: Call): Outcome {
   return answer(201, { body, location: orderUrl(policy, id) });
 }
 
-/** POST-as-GET order/{id}; a moment's patience while the certificate is being made. */
+/** POST-as-GET order/{id}. Long-polls briefly while the certificate is being issued. */
 export function getOrder({ tx, policy, signed, ids }: Call): Outcome {
   const order = ownOrder(tx, signed!.account!.id, ids[0]!);
   const status = orderStatus(tx, order);
@@ -102,7 +102,7 @@ export function getOrder({ tx, policy, signed, ids }: Call): Outcome {
   return answer(200, orderAnswer(tx, policy, order));
 }
 
-/** Body and headers that show an order. */
+/** The body and headers of an order response. */
 export function orderAnswer(
   tx: Transaction,
   policy: Policy,
@@ -115,7 +115,7 @@ export function orderAnswer(
   };
 }
 
-/** The order, when it is this account's. */
+/** The order. Throws if it is missing or belongs to another account. */
 export function ownOrder(tx: Transaction, account: string, id: string): Draft {
   const order = tx.get('order', id);
   if (order === undefined) throw problem('malformed', 'order not found', { status: 404 });
@@ -132,7 +132,7 @@ export function orderUrl(policy: Policy, id: string): string {
 function orderBody(tx: Transaction, policy: Policy, order: Draft): JsonObject {
   const made = orderSpec(order);
   const { identifiers, authorizations, createdMs, expiresMs, notAfterMs, replaces, profile } = made;
-  // What nobody asked for is not shown.
+  // Omit `notBefore` if it is the default.
   const isOurs = made.notBeforeMs === createdMs - graceOf(made.terms?.validityMs);
   const notBeforeMs = isOurs ? undefined : made.notBeforeMs;
   const serial = registerMember(order, 'certificate', 'serial') as string | undefined;
@@ -147,7 +147,7 @@ function orderBody(tx: Transaction, policy: Policy, order: Draft): JsonObject {
     ...(profile !== undefined && { profile }),
     ...(replaces !== undefined && { replaces }),
     ...(error !== undefined && { error }),
-    // One can be good for several names.
+    // One authorization can cover several names.
     authorizations: [...new Set(authorizations)].map((id) => `${policy.baseUrl}/acme/authz/${id}`),
     finalize: `${orderUrl(policy, order.id)}/finalize`,
     ...(serial !== undefined &&
@@ -158,7 +158,7 @@ function orderBody(tx: Transaction, policy: Policy, order: Draft): JsonObject {
   };
 }
 
-/** Why an order is invalid: what was stored, or what became of its authorizations. */
+/** Why an order is invalid: its stored error, its expiry, or a failed authorization. */
 function orderError(tx: Transaction, order: Draft): Json {
   const stored = valueOf(order.fields['error']);
   if (stored !== undefined) return stored;
@@ -202,10 +202,10 @@ function readIdentifiers(
   return sortIdentifiers(identifiers);
 }
 
-/** By name: the domain above it that the client would rather prove, and the authorization for that. */
+/** For each name: the parent domain the client wants to validate, and its authorization. */
 type Ancestors = Map<string, { readonly domain: string; authorization?: string }>;
 
-/** A new authorization for a name, or for a domain that it is in: then one for all names there. */
+/** Creates an authorization for a name, or one for its parent domain that siblings share. */
 function authorize(call: Call, name: Identifier, ancestors: Ancestors): string {
   const { tx, policy, signed } = call;
   const account = signed!.account!.id;
@@ -224,7 +224,7 @@ function authorize(call: Call, name: Identifier, ancestors: Ancestors): string {
   return above.authorization;
 }
 
-/** No certificate is for servers and for mail. */
+/** A certificate cannot be for both servers and email. */
 function requireOneKind(identifiers: readonly Identifier[]): void {
   const addresses = identifiers.filter(({ type }) => type === 'email');
   if (addresses.length === 0 || addresses.length === identifiers.length) return;
@@ -233,7 +233,7 @@ function requireOneKind(identifiers: readonly Identifier[]): void {
   throw problem('rejectedIdentifier', detail);
 }
 
-/** What the client called the identifier, for its subproblem; nothing when it had no form. */
+/** The identifier as the client sent it, for a subproblem; empty if it is malformed. */
 function namedBy(entry: Json): { readonly identifier?: Identifier } {
   if (typeof entry !== 'object' || entry === null || Array.isArray(entry)) return {};
   const { type, value } = entry as JsonObject;
@@ -242,8 +242,8 @@ function namedBy(entry: Json): { readonly identifier?: Identifier } {
 }
 
 /**
- * Who issues, and what is settled of the certificate. Nodes of versions without profiles know no CA of
- * the name that such an order shows, and so do not make another certificate for it.
+ * The issuing CA and the certificate's terms. Versions without profiles do not recognize the
+ * suffixed CA id, which stops them from issuing a different certificate for the order.
  */
 function issuerFields(
   ca: CaPolicy,

@@ -1,6 +1,6 @@
-// The period of a certificate (RFC 8555 §7.4): exactly what was asked for, or an error. It is settled
-// when the order is made, so that every node that issues for it makes the same certificate.
-// Invariant: no certificate begins before its CA or ends after it.
+// A certificate's validity period (RFC 8555 §7.4): exactly as requested, or an error. It is fixed
+// when the order is created, so that every node issues the same certificate for it.
+// Invariant: the period lies within that of the CA certificate.
 
 import type { CaPolicy } from '../contract/policy.ts';
 import type { JsonObject } from '../lib/json.ts';
@@ -11,11 +11,11 @@ import { type Problem, problem } from '../web/problem.ts';
 /** Unix milliseconds. */
 export interface Period {
   readonly notBeforeMs: number;
-  /** Absent: as long as this CA issues for. */
+  /** If absent, the CA's default validity applies. */
   readonly notAfterMs?: number;
 }
 
-/** What a payload asks for. Throws malformed when this CA cannot do just that. */
+/** Parses the requested period. Throws malformed if this CA cannot honor it exactly. */
 export function readPeriod(ca: CaPolicy, payload: JsonObject, nowMs: number): Period {
   const { validFromMs, validUntilMs, validityMs } = ca;
   if (validUntilMs <= nowMs) {
@@ -51,12 +51,12 @@ export function readPeriod(ca: CaPolicy, payload: JsonObject, nowMs: number): Pe
     }
   }
   const beginsMs = notBeforeMs ?? Math.max(nowMs - graceMs, validFromMs);
-  // Nobody asked for an end: then the one of the CA is as good as any.
+  // Without a requested `notAfter`, cap the validity at the CA's own expiry.
   const endsMs = notAfterMs ?? (beginsMs + validityMs > validUntilMs ? validUntilMs : undefined);
   return { notBeforeMs: beginsMs, ...(endsMs !== undefined && { notAfterMs: endsMs }) };
 }
 
-/** Certificates know no fractions (RFC 5280 §4.1.2.5), which many clients send. */
+/** Many clients send fractional seconds, which certificates cannot have (RFC 5280 §4.1.2.5). */
 function wholeSecond(ms: number | undefined): number | undefined {
   return ms === undefined ? undefined : Math.floor(ms / 1000) * 1000;
 }

@@ -1,12 +1,12 @@
-// The TXT record of dns-persist-01: while it is there, a domain lets one account of this CA speak for
-// it. What clients are told, what a validator looks for, and for how long its finding counts.
-// The revisions of draft-ietf-acme-dns-persist contradict each other. Every § of dns-persist here, in
-// the probe and in tests is of the editors' text of 23 November 2026, the first with `accountdigest`.
-// Up to -01 clients named the account by its URL in `accounturi`, as most still do. Both are read: no
-// record can mean one thing by the one and another by the other. The hashed URIs of -02 and -03 are
-// not, for they begin with a prefix that a CA had to announce, and this one never did.
-// Invariant: a record speaks for more than its own name only where it says so, and to no account but
-// the one it names. Never here: DNS, what records look like (io/validate/dns-persist-01.ts).
+// dns-persist-01: a persistent TXT record that authorizes one account of this CA for a domain. This
+// file covers what clients are told, what the validator looks for, and how long a result is valid.
+// DNS lookups and the record syntax are in io/validate/dns-persist-01.ts.
+// The revisions of draft-ietf-acme-dns-persist contradict each other. Sections cited here, in the
+// validator and in tests are from the editors' copy of 23 November 2026, the first with
+// `accountdigest`. Up to -01, and in most clients, `accounturi` holds the account URL. Both forms
+// are accepted, since no record is ambiguous between them. The hashed URIs of -02 and -03 are not:
+// they need a prefix that the CA announces, and this CA never did.
+// Invariant: a record covers other names only if it says so, and only for the account it names.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { readDnsName } from '../contract/identifier.ts';
@@ -29,30 +29,30 @@ import { problem } from '../web/problem.ts';
 import { accountUrl } from './account-url.ts';
 import { ancestorOf } from './subdomain.ts';
 
-/** §3.1: clients refuse more. */
+/** §3.1: clients reject longer lists. */
 const MAX_ISSUERS = 10;
-/** RFC 1035 §2.3.4, without `_validation-persist.` before it. */
+/** The limit of RFC 1035 §2.3.4, less the `_validation-persist.` prefix. */
 const MAX_DOMAIN = 253 - '_validation-persist.'.length;
 
-/** §3.2: the names that stand for this CA in such records. */
+/** §3.2: the names that identify this CA in a record. */
 export function issuerDomainNames(policy: Policy): readonly string[] {
   return issuerNames(issuingCa(policy).caaIdentities, [policy.baseUrl, ...policy.formerBaseUrls]);
 }
 
-/** Those of CAA, as §3.2 wants it where there are any; else the hosts of the CA's own URLs. */
+/** The CAA identities if there are any (§3.2), otherwise the hosts of the CA's own URLs. */
 export function issuerNames(
   caaIdentities: readonly string[],
   baseUrls: readonly string[],
 ): readonly string[] {
   const hosts = baseUrls.map((url) => /^https?:\/\/([^/:]+)/.exec(url)?.[1] ?? '');
   const names = caaIdentities.length > 0 ? caaIdentities : hosts;
-  // RFC 8659 §4.2: none has an underscore.
+  // RFC 8659 §4.2 does not allow underscores.
   const readings = names.filter((name) => !name.includes('_')).map(readDnsName);
   const domains = readings.flatMap((reading) => (reading.ok ? [reading.value.value] : []));
   return [...new Set(domains)].slice(0, MAX_ISSUERS);
 }
 
-/** What the challenge has beyond the members that all have: `issuer-domain-names` up to -01. */
+/** The challenge's extra members. `issuer-domain-names` is the spelling up to -01. */
 export function recordMembers(policy: Policy, { account }: AuthorizationSpec): JsonObject {
   const names = issuerDomainNames(policy);
   return {
@@ -63,8 +63,8 @@ export function recordMembers(policy: Policy, { account }: AuthorizationSpec): J
 }
 
 /**
- * §6.1: the domain above the name at which the client says its record is; undefined: at the name.
- * Who may order names below a domain without a challenge is who may prove them by its record.
+ * §6.1: the parent domain at which the client says its record is; undefined if it is at the name
+ * itself. A parent domain is accepted only if subdomain authorizations are enabled.
  */
 export function chosenDomain(
   policy: Policy,
@@ -88,7 +88,7 @@ export function chosenDomain(
   return domain;
 }
 
-/** §4: what was chosen first stays. */
+/** §4: the first choice is final. */
 export function requireSameDomain(authorization: Draft, domain: string | undefined): void {
   if (aboveOf(authorization) === domain) return;
   throw problem(
@@ -108,12 +108,12 @@ export function wantedRecord(policy: Policy, authorization: Draft, account: Draf
   };
 }
 
-/** §4.2: records that were made with a key go on counting when the account has another one. */
+/** §4.2: records made for an earlier account key stay valid after a key change. */
 export function keysWith(account: Draft, thumbprint: string): Json {
   return LATTICES.set.join(formerKeys(account), [thumbprint]);
 }
 
-/** What a finding is worth now: nothing for an account that was given up, or once it is over. */
+/** Rejects a successful result if the account is no longer valid or the record has expired. */
 export function judged(
   tx: Transaction,
   authorization: Draft,
@@ -126,13 +126,13 @@ export function judged(
   }
   const { untilMs } = result;
   if (untilMs === undefined || tx.now.wallMs < untilMs) return result;
-  // Both times, for one of the clocks may be wrong. A new record may be on its way.
+  // Report both times, since either clock may be wrong. Retry: a new record may be propagating.
   const times = `persistUntil is ${formatTime(untilMs)} and the server time is ${formatTime(tx.now.wallMs)}`;
   const detail = `the TXT record has expired: ${times}`;
   return { ok: false, problem: 'persistExpired', detail, mayPass: true };
 }
 
-/** §4.1: no certificate is issued by a record that has ended, nor by an order that renews itself. */
+/** §4.1: an expired record authorizes nothing, so it must outlast a STAR order. */
 export function requireLasting(order: Draft, authorizations: readonly (Draft | undefined)[]): void {
   const endMs = orderSpec(order).autoRenewal?.endMs;
   const short = authorizations.find((authorization) => {

@@ -1,6 +1,6 @@
-// Profiles (draft-ietf-acme-profiles): what the directory offers, and what an order chooses of it.
-// Invariant: an order gets the profile it asks for or none; nothing is put in its place. Without a
-// choice all is as it would be without profiles. Never here: what certificates say (server/ca).
+// Profiles (draft-ietf-acme-profiles): what the directory offers and how an order selects one.
+// Certificate contents are in server/ca. Invariant: an order gets the profile it requests or is
+// rejected. An order that requests none is handled as if there were no profiles.
 
 import { type Identifier, identifierKey } from '../contract/identifier.ts';
 import { type CertificateTerms, MAIL_PURPOSE } from '../contract/issuance.ts';
@@ -13,7 +13,7 @@ import { registerMember } from '../object/records.ts';
 import { optionalString } from '../web/member.ts';
 import { type Problem, problem } from '../web/problem.ts';
 
-/** Names that a refusal tells of. */
+/** The maximum number of profile names in an error message. */
 const TOLD = 10;
 
 export interface Choice {
@@ -27,7 +27,7 @@ export function offeredProfiles({ profiles }: Policy): JsonObject | undefined {
   return Object.fromEntries([...profiles].map(([name, { description }]) => [name, description]));
 }
 
-/** The profile that a payload asks for (§4), if it asks for one. Throws where it cannot be had. */
+/** The requested profile (§4), if any. Throws if it is unknown or the account may not use it. */
 export function chosenProfile(
   policy: Policy,
   payload: JsonObject,
@@ -47,7 +47,7 @@ export function chosenProfile(
   throw problem('invalidProfile', notAdmitted(name));
 }
 
-/** Throws where a name is not one that the profile is for (§4). */
+/** Throws if the profile does not allow one of the names (§4). */
 export function requireFitting(choice: Choice, identifiers: readonly Identifier[]): void {
   const error = misfit(choice, identifiers);
   if (error !== undefined) throw error;
@@ -96,7 +96,7 @@ function misfit(
   return problem('invalidProfile', detail, { subproblems });
 }
 
-/** The CA that issues, with what this order may have of it. */
+/** The issuing CA, with the profile's validity and purposes applied. */
 export function caOfChoice(policy: Policy, choice: Choice | undefined): CaPolicy {
   const issuing = issuingCa(policy);
   if (choice === undefined) return issuing;
@@ -113,7 +113,7 @@ export function caForProfile(ca: CaPolicy): CaPolicy {
   return { ...ca, isForServers: true, isForMail: true };
 }
 
-/** What certificates for mail say where nobody has chosen a profile (RFC 8550 §4.4). */
+/** The default terms of an S/MIME certificate (RFC 8550 §4.4). */
 export function mailTerms({ id, validityMs }: CaPolicy): CertificateTerms {
   return {
     ca: id,
@@ -133,7 +133,7 @@ function mayChoose({ allowedBindings, allowedAccounts }: Profile, account: Draft
   return isBound || allowedAccounts.includes(account.id);
 }
 
-/** The type stands before the first colon, and what follows has to match as a whole. */
+/** The type precedes the first colon. The rest must match the whole value. */
 function patternOf(text: string): RegExp {
   const colon = text.indexOf(':');
   return new RegExp(`^${text.slice(0, colon)}:(?:${text.slice(colon + 1)})$`, 'u');

@@ -41,8 +41,8 @@ export function renewalInformation({ tx, policy, ids }: Call): Outcome {
 }
 
 /**
- * The certificate that a new order says it replaces (§5). Throws malformed unless the account has
- * such a certificate for one of these names, alreadyReplaced when another order was first.
+ * The certificate that a new order replaces (§5). Throws malformed unless it belongs to the account
+ * and shares a name with the order, and alreadyReplaced if another order came first.
  */
 export function replacedCertificate(
   tx: Transaction,
@@ -73,13 +73,13 @@ export function replacedCertificate(
   return certificate;
 }
 
-/** Who asked less often than this could miss the window of a certificate that lasts for hours. */
+/** A cap on Retry-After, so that clients do not miss the window of a short-lived certificate. */
 function looksPerLifetime(certificate: Draft): number {
   const { notBeforeMs, notAfterMs } = certificateSpec(certificate);
   return Math.ceil((notAfterMs - notBeforeMs) / SECOND_MS / 90);
 }
 
-/** The last third of the lifetime begins the window; what is revoked or recalled is overdue (§4.2). */
+/** Opens at two thirds of the lifetime, or in the past if revoked or recalled (§4.2). */
 function suggestedWindow(
   certificate: Draft,
   nowMs: number,
@@ -90,7 +90,7 @@ function suggestedWindow(
   const { notBeforeMs, notAfterMs } = certificateSpec(certificate);
   const lifetimeMs = notAfterMs - notBeforeMs;
   const startMs = notAfterMs - Math.floor(lifetimeMs / 3);
-  // Times have whole seconds, and a window without any is none.
+  // Times are in whole seconds, and the window must not be empty.
   return { startMs, endMs: startMs + Math.max(SECOND_MS, Math.floor(lifetimeMs / 45)) };
 }
 
@@ -99,7 +99,7 @@ function findByRenewalId(tx: Transaction, policy: Policy, id: string): Draft | u
   const [keyId = '', number = '', ...rest] = id.split('.');
   const bytes = fromBase64Url(number);
   if (rest.length > 0 || bytes === undefined || bytes.length === 0) return undefined;
-  // DER puts a zero byte before a first bit that is set, and nowhere else.
+  // DER adds a leading zero byte if and only if the high bit is set.
   const isPadded = bytes[0] === 0 && bytes.length > 1;
   if (isPadded !== (bytes[0] === 0) || bytes[0]! >= 0x80) return undefined;
   if (isPadded && bytes[1]! < 0x80) return undefined;

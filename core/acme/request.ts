@@ -1,6 +1,6 @@
-// From an HTTP request to an authenticated one (RFC 8555 §6): media type, JWS, url, nonce, account
-// or key, signature, in that order. A nonce is spent here only by a request whose signature holds.
-// Invariant: a handler never sees a payload that nobody signed.
+// Authenticates a request (RFC 8555 §6). Checks the media type, JWS, url, nonce, account or key,
+// and signature, in that order. A nonce is spent here only if the signature is valid.
+// Invariant: a handler never sees an unsigned payload.
 
 import type { ClientRequest } from '../cluster/forwarding.ts';
 import { progressOf } from '../cluster/forwarding.ts';
@@ -34,8 +34,8 @@ export interface SignedRequest {
 }
 
 /**
- * Checks a POST. Throws the Problem that RFC 8555 §6 names for what is wrong; returns what to wait
- * for while another node is asked about its nonce.
+ * Authenticates a POST. Throws the Problem that RFC 8555 §6 prescribes, or returns what to wait for
+ * while another node redeems the nonce.
  */
 export function authenticate(
   tx: Transaction,
@@ -71,7 +71,7 @@ export function authenticate(
   return { jws, account, key, payload: isPostAsGet(jws) ? undefined : parsePayload(jws) };
 }
 
-/** A request on a later run: its account as it is by now, which must still be valid. */
+/** Reloads the account on a later attempt. It must still be valid. */
 export function withAccountOfNow(tx: Transaction, request: SignedRequest): SignedRequest {
   if (request.account === undefined) return request;
   const account = tx.get('account', request.account.id);
@@ -80,7 +80,7 @@ export function withAccountOfNow(tx: Transaction, request: SignedRequest): Signe
   return { ...request, account };
 }
 
-/** §6.4, also by an address that the server had: what a client signed for another CA is refused. */
+/** §6.4: rejects requests signed for another CA. This server's former URLs are accepted. */
 function isUrlOf({ baseUrl, formerBaseUrls }: Policy, url: string, target: string): boolean {
   return url === baseUrl + target || formerBaseUrls.some((former) => url === former + target);
 }
@@ -150,6 +150,6 @@ export interface Call {
   /** Variable segments of the path, in order. */
   readonly ids: readonly string[];
   readonly query: ReadonlyMap<string, string>;
-  /** Present exactly for a POST. */
+  /** Set if and only if the request is a POST. */
   readonly signed: SignedRequest | undefined;
 }

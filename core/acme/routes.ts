@@ -1,6 +1,6 @@
-// The one table of everything a client can ask, and the dispatch over it: path, methods, who
-// signs, what the payload may be, which handler. Invariant: a handler runs only after its row's
-// conditions hold, and every POST is answered with a fresh nonce, refusals too (RFC 8555 §6.5).
+// The table of ACME routes (path, methods, signer, payload, handler) and the dispatch over it.
+// Invariant: a handler runs only if its route's conditions hold, and every response to a POST has a
+// fresh nonce, including errors (RFC 8555 §6.5).
 
 import { type ClientRequest, progressOf, relay } from '../cluster/forwarding.ts';
 import type { Akamu, Context, Transaction } from '../contract/akamu.ts';
@@ -56,9 +56,9 @@ interface Route {
   /** Segments; `*` is an id. */
   readonly path: readonly string[];
   readonly signer: Signer | 'none';
-  /** Of a POST: `get` takes only POST-as-GET, `post` only an object, `both` either. */
+  /** For a POST: `get` accepts only POST-as-GET, `post` only an object, `both` either. */
   readonly payload: 'get' | 'post' | 'both';
-  /** `records`: a node that lacks some would answer wrongly, such as with too short a list. */
+  /** `records`: a node that is behind could respond wrongly, such as with an incomplete CRL. */
   readonly about: 'records' | 'this node';
   readonly run: (call: Call) => Outcome;
 }
@@ -95,12 +95,12 @@ const ROUTES: readonly Route[] = [
 ];
 
 const SEGMENT = /^[A-Za-z0-9_.-]{1,128}$/;
-/** RFC 8555 §6.3: what can be had by GET can be had by POST-as-GET. */
+/** RFC 8555 §6.3: resources that allow GET also allow POST-as-GET. */
 const OPEN_METHODS = ['GET', 'HEAD', 'POST', 'OPTIONS'];
 const SIGNED_METHODS = ['POST', 'OPTIONS'];
-/** Instead of a refusal that another member might know better. */
+/** Replaces an error that may be wrong because a peer has newer state. */
 const UNSURE = busyAnswer('some cluster nodes did not respond in time; try again');
-/** To a node that has handed on what it is to answer itself. */
+/** Tells the node that forwarded a request to serve the request itself. */
 const YOURS: WebResponse = {
   status: 503,
   headers: [],
@@ -109,7 +109,7 @@ const YOURS: WebResponse = {
   handedBack: 'yours',
 };
 const NO_QUERY: ReadonlyMap<string, string> = new Map();
-/** The rows by how many segments they have: nearly all that a request could be is ruled out. */
+/** The routes by segment count, which rules out most of them at once. */
 const BY_LENGTH: ReadonlyMap<number, readonly Route[]> = new Map(
   ROUTES.map(({ path: { length } }) => [
     length,
@@ -120,7 +120,7 @@ const BY_LENGTH: ReadonlyMap<number, readonly Route[]> = new Map(
 /** Names of all routes, for metrics. */
 export const ROUTE_NAMES: readonly string[] = [...ROUTES.map((route) => route.name), 'none'];
 
-/** Whether the answer follows from records. */
+/** Whether the response depends on replicated records. */
 export function asksForRecords({ method, target }: WebRequest): boolean {
   const [path] = splitOnce(target, '?');
   const route = findRoute(path)?.route;
@@ -185,7 +185,7 @@ function dispatch(tx: Transaction, input: ClientRequest): WebResponse | Wait {
   }
 }
 
-/** Whether all have been asked that may know better, and the maker of what seems to be missing too. */
+/** Whether an error is certain: all relevant peers, including the object's creator, responded. */
 function isKnown(tx: Transaction, error: Problem): boolean {
   const circle = coverageOf(error);
   if (circle === 'nobody') return true;
@@ -255,7 +255,7 @@ function frame(
   problemType: string | undefined,
 ): WebResponse {
   const needsNonce = web.method === 'POST' || route?.name === 'new-nonce';
-  // What this answer acknowledges counts as well, which becomes an event in a moment.
+  // Include this transaction's own writes, which get their dots when it commits.
   const position = tx.replica.seq + tx.drafts.size;
   return renderAnswer(tx.policy, content, {
     route: route?.name ?? 'none',
@@ -265,7 +265,7 @@ function frame(
   });
 }
 
-/** CORS (WHATWG Fetch §3.2): browsers ask before they POST JOSE. */
+/** CORS (WHATWG Fetch §3.2): browsers send a preflight request before they POST JOSE. */
 function preflight(methods: readonly string[]): Outcome {
   return answer(204, {
     headers: {

@@ -1,6 +1,6 @@
-// Which names an account may order, and whether it has ordered enough for now (RFC 8555 §6.6).
-// Invariant: a name that any rule for the account denies is never certified for it, and a refusal says
-// when there will be room. Never here: counting (core/object/rates.ts), what CAs may certify.
+// Name policy and rate limits (RFC 8555 §6.6). The counters are in core/object/rates.ts.
+// Invariant: an account never gets a name that any of its rules denies, and a rateLimited error
+// says when to retry.
 
 import { type Identifier, identifierKey } from '../contract/identifier.ts';
 import { domainOf, mailboxOf } from '../contract/mail-address.ts';
@@ -16,7 +16,7 @@ import { type Problem, problem } from '../web/problem.ts';
 import type { Call } from './request.ts';
 import { ratesOf } from './state.ts';
 
-/** Those that count for an account, the closest first. */
+/** The rules that apply to an account, most specific first. */
 function rulesFor({ rules }: Policy, account: Draft): readonly Rules[] {
   if (rules === undefined) return [];
   const kid = registerMember(account, 'eab', 'kid');
@@ -45,8 +45,8 @@ export function ruleAgainst(policy: Policy, account: Draft, name: Identifier): s
 }
 
 /**
- * Throws rateLimited where the account, a name or the client has had its orders of this hour; or as
- * many authorizations without an order, which count by themselves.
+ * Throws rateLimited if the account, a name or the client has reached its hourly limit of orders.
+ * Pre-authorizations have the same limits but are counted separately.
  */
 export function requireRoom(
   { tx, policy, web }: Call,
@@ -82,7 +82,7 @@ export function requireRoom(
     );
 }
 
-/** Throws rateLimited where a client has made its accounts of this hour. */
+/** Throws rateLimited if the client has reached its hourly limit of new accounts. */
 export function requireRoomForAccount({ tx, policy, web }: Call): void {
   const rates = ratesOf(tx.node);
   const most = policy.rules?.clientAccountsPerHour;
@@ -107,7 +107,7 @@ export function requireRoomForKey({ tx, policy }: Call, account: Draft): void {
   throw problem('rateLimited', detail, { headers });
 }
 
-/** Throws rateLimited where these addresses would get too many challenges, or the account send them. */
+/** Throws rateLimited if a mailbox or the account would exceed its limit of challenge emails. */
 export function requireRoomForMail(
   { tx, policy: { mail } }: Call,
   account: Draft,
@@ -123,7 +123,7 @@ export function requireRoomForMail(
         `${what} per hour, but this order needs ${wanted}; split the order`,
       );
     }
-    // One order can want several at once.
+    // One order can need several emails.
     const ms = rates.waitMs(key, most - wanted + 1, tx.now.monoMs);
     if (ms > 0) throw tooMany(what, ms);
   };

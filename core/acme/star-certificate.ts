@@ -1,9 +1,9 @@
-// The certificate of an order that is renewed without being asked (RFC 8739 §3.3), and the end of such
-// an order (§3.1.2). A certificate is made when it is first fetched after it is due: nobody makes any
-// for a client that is gone. Each is an order of its own that no client sees, so that the node that
-// makes it holds a lease on it, others wait for it or take it over, and all would make the same one.
-// Invariant: once an order is canceled or has ended, nothing of it is made or shown.
-// Never here: periods (core/object/auto-renewal.ts), which one is in force (star-series.ts), signing.
+// Serves the certificates of STAR orders (RFC 8739 §3.3) and cancels such orders (§3.1.2). A
+// certificate is issued on the first fetch after it is due, so abandoned orders cost nothing. Each
+// renewal is a hidden order of its own: one node holds its lease, the others wait or take over, and
+// all would issue the same certificate. The schedule is in core/object/auto-renewal.ts, and
+// star-series.ts finds the current certificate.
+// Invariant: once an order is canceled or has expired, no certificate of it is issued or served.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { issueProblemOf } from '../contract/issuance.ts';
@@ -34,7 +34,7 @@ import { getOrder, orderAnswer, ownOrder } from './order.ts';
 import type { Call } from './request.ts';
 import { type Found, find, lastGood, lastOf } from './star-series.ts';
 
-/** POST order/{id}: a look, or the end of an order that is renewed (§3.1.2). */
+/** POST order/{id}: fetches an order, or cancels a STAR order (§3.1.2). */
 export function updateOrder(call: Call): Outcome {
   const { tx, policy, signed, ids } = call;
   const payload = signed!.payload;
@@ -52,7 +52,7 @@ export function updateOrder(call: Call): Outcome {
   return answer(200, orderAnswer(tx, policy, tx.get('order', order.id)!));
 }
 
-/** GET and POST-as-GET order/{id}/certificate: the one to use now. */
+/** GET and POST-as-GET order/{id}/certificate: the current certificate. */
 export function currentCertificate(call: Call): Outcome {
   const { tx, policy, web, ids } = call;
   const order = tx.get('order', ids[0]!);
@@ -95,14 +95,14 @@ export function currentCertificate(call: Call): Outcome {
   });
 }
 
-/** §3.4: whoever signs is the account that ordered it, unless everybody may have it. */
+/** §3.4: a signed request must come from the order's account, unless the order allows GET. */
 function requireOwner({ signed }: Call, order: Draft): void {
   const { account, autoRenewal } = orderSpec(order);
   if (signed === undefined || autoRenewal!.allowsGet || signed.account?.id === account) return;
   throw problem('unauthorized', 'this certificate belongs to another account');
 }
 
-/** §3.1.2, §3.3: what is over is refused so however it is asked for. */
+/** §3.1.2, §3.3: a canceled or expired order gets the same error for GET and POST. */
 function requireGoingOn(tx: Transaction, order: Draft): void {
   if (canceledMsOf(order) !== undefined) {
     throw problem('autoRenewalCanceled', 'the order was canceled');
@@ -112,7 +112,7 @@ function requireGoingOn(tx: Transaction, order: Draft): void {
   }
 }
 
-/** §3.4: without a signature only where the order says so; RFC 8555 §6.3 has the answer. */
+/** §3.4: unsigned requests need `allow-certificate-get`. The error is from RFC 8555 §6.3. */
 function requireOpenness({ signed }: Call, order: Draft): void {
   if (signed !== undefined || orderSpec(order).autoRenewal!.allowsGet) return;
   const detail = 'this order does not allow GET; fetch the certificate with POST-as-GET';
@@ -144,8 +144,8 @@ function notRenewed(found: Found, nowMs: number): Problem {
 }
 
 /**
- * Has the next certificate made, by the CA that issues now in the place of the one that was chosen; or
- * returns what stands against it.
+ * Starts issuing the next certificate, with the order's CA or its current successor. Returns the
+ * problem if that is not possible.
  */
 function renew(
   { tx, policy }: Call,
@@ -191,7 +191,7 @@ function renew(
   return undefined;
 }
 
-/** A CA can have got another key since, or be gone. */
+/** The CA may have been re-keyed or removed since the order was created. */
 function issuerInPlaceOf(policy: Policy, id: string): CaPolicy | undefined {
   const family = caById(policy, id)?.heirOf ?? id;
   return policy.cas.find((one) => (one.heirOf ?? one.id) === family);

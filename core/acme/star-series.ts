@@ -1,7 +1,7 @@
-// What has become of the certificates of an order that is renewed without being asked (RFC 8739): of each
-// period the one in force, which is the last that was made for it. Another takes the place of one that was
-// revoked or recalled, for the same period (§3.5), and so does another attempt after one that failed.
-// Invariant: what was replaced never comes back. Never here: having any made (star-certificate.ts).
+// Finds the current certificate for a period of a STAR order (RFC 8739): the last one issued for
+// it. A revoked or recalled certificate is replaced for the same period (§3.5), and a failed
+// attempt is retried. Issuing is in star-certificate.ts.
+// Invariant: a certificate that was replaced never becomes current again.
 
 import type { Transaction } from '../contract/akamu.ts';
 import type { Draft } from '../crdt/record.ts';
@@ -15,14 +15,14 @@ import {
 } from '../object/records.ts';
 import { REVOCATION_REASONS } from '../object/revocation-reason.ts';
 
-/** After a certificate could not be made; each time twice as long. */
+/** The delay after a failed attempt. It doubles with each failure. */
 const RETRY_MS = 60_000;
 
-/** What has become of one of the certificates. `past`: the last one whose place another has to take. */
+/** The state of one period. `past` is the serial of the last certificate that needs replacing. */
 export type Found =
   | { readonly kind: 'issued'; readonly serial: string }
   | { readonly kind: 'under way'; readonly id: string; readonly past: string | undefined }
-  /** Nobody has begun, or it failed and can be tried again from some moment on. */
+  /** Not started yet, or failed and ready for a retry at `fromMs`. */
   | {
       readonly kind: 'open';
       readonly id: string;
@@ -38,7 +38,7 @@ export function find(tx: Transaction, order: Draft, index: number): Found {
   let failures = 0;
   // The first certificate is that of the order itself.
   for (let attempt = index === 0 ? -1 : 0; ; attempt++) {
-    // As many again as there were: each that is not warm would begin all of this anew.
+    // Double the read-ahead each time: every cache miss restarts the transaction.
     if (attempt > 0 && Number.isInteger(Math.log2(attempt))) readAhead(tx, prefix, attempt);
     const id = prefix + attempt;
     const one = attempt < 0 ? order : tx.get('order', id);
@@ -60,7 +60,7 @@ export function find(tx: Transaction, order: Draft, index: number): Found {
   }
 }
 
-/** Reads so many attempts at once, from the one with that number on. */
+/** Loads `count` attempts in one batch, starting at attempt number `count`. */
 function readAhead(tx: Transaction, prefix: string, count: number): void {
   const keys = Array.from({ length: count }, (_, at) => ({
     kind: 'order',
@@ -73,18 +73,18 @@ function readAhead(tx: Transaction, prefix: string, count: number): void {
   tx.need(made.map((serial) => ({ kind: 'certificate', id: String(serial) })));
 }
 
-/** Whether another has to take the place of a certificate in its own period, or has done so. */
+/** Whether a certificate needs replacing within its own period, or has been replaced. */
 function isPast(tx: Transaction, serial: string, prefix: string): boolean {
   const certificate = issuedCertificate(tx, serial);
   if (certificate === undefined) return false;
   if (storedStatus(certificate, 'status') === 'revoked') return true;
   if (String(registerMember(certificate, 'replaced', 'order')).startsWith(prefix)) return true;
   const recall = standingRecall(tx, certificate);
-  // Another would have the same lost key.
+  // A replacement would have the same compromised key.
   return recall !== undefined && recall.reason !== REVOCATION_REASONS.keyCompromise;
 }
 
-/** What serves while the one that is due is being made: one that lasts and is not revoked. */
+/** An unexpired, unrevoked certificate to serve while the next one is being issued. */
 export function lastGood(
   tx: Transaction,
   order: Draft,

@@ -1,6 +1,6 @@
-// Authorizations for a domain with all names below it (RFC 9444). Invariant: only the DNS speaks for
-// more than one host, and only where the operator allows it; each name is still asked about in CAA.
-// Never here: reuse and creation of authorizations (authorization.ts).
+// Subdomain authorizations (RFC 9444); authorization.ts creates and reuses them.
+// Invariant: only DNS challenges can authorize subdomains, and only if the operator allows it. CAA
+// is still checked for each name.
 
 import { type Identifier, identifierKey, isWildcard, readDnsName } from '../contract/identifier.ts';
 import { LIMITS } from '../contract/limits.ts';
@@ -10,7 +10,7 @@ import type { Json, JsonObject } from '../lib/json.ts';
 import { optionalBoolean, optionalString } from '../web/member.ts';
 import { problem } from '../web/problem.ts';
 
-/** What a valid authorization for some name can look like: its `nameKey`, and its identifier's value. */
+/** An authorization that would cover a name: its `nameKey` and its identifier's value. */
 export interface Cover {
   readonly key: string;
   readonly value: string;
@@ -21,8 +21,8 @@ export function offersSubdomains({ allowsSubdomains, challengeTypes }: Policy): 
 }
 
 /**
- * The name's own authorization, then those of the domains that it is in, the closest first. Domains of very
- * many labels are left out: an order can have 100 names of 127 labels each, and all of them are looked for.
+ * The name's own authorization, then those of its parent domains, closest first. Domains with many
+ * labels are skipped: an order can have 100 names of 127 labels, and each costs a lookup.
  */
 export function coversOf(policy: Policy, name: Identifier): readonly Cover[] {
   const own = { key: identifierKey(name), value: name.value };
@@ -36,12 +36,12 @@ export function coversOf(policy: Policy, name: Identifier): readonly Cover[] {
   return [own, ...domains.reverse()];
 }
 
-/** The `nameKey` of an authorization for a domain with all names below it. */
+/** The `nameKey` of an authorization for a domain and all its subdomains. */
 export function domainKey(domain: string): string {
   return `dns:.${domain}`;
 }
 
-/** §4.2: whether a pre-authorization is to be good for all names below its own. */
+/** §4.2: whether a pre-authorization is to cover subdomains. */
 export function wantsSubdomains(policy: Policy, identifier: Json | undefined): boolean {
   return optionalBoolean(identifier as JsonObject, 'subdomainAuthAllowed') === true
     ? offersSubdomains(policy)
@@ -49,8 +49,8 @@ export function wantsSubdomains(policy: Policy, identifier: Json | undefined): b
 }
 
 /**
- * §4.3: the domain that a client would rather prove than the name below it that it orders. Undefined
- * where it names none, or where that is not offered. Throws malformed where it is no such domain.
+ * §4.3: the parent domain that the client wants to validate instead of the name. Undefined if it
+ * names none or the feature is disabled. Throws malformed if it is not a parent domain.
  */
 export function ancestorOf(policy: Policy, entry: Json, name: Identifier): string | undefined {
   const text = optionalString(entry as JsonObject, 'ancestorDomain');

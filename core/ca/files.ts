@@ -1,8 +1,8 @@
-// What was signed for a CA after its files were made: the next issuing certificate, with its key if
-// that is a new one, and the next revocation list of the root. An operator hands it to one node, and
-// as records it comes to all of them, also to those that join later.
-// Invariant: nothing here is ever changed or removed; which of it counts, the certificates say.
-// Never here: judging it (server/ca/succession.ts), keys that are not sealed.
+// Files signed for a CA after its creation: the next intermediate certificate, its key if that is
+// new, and the root's next CRL. An operator imports them on one node, and they replicate as
+// records, also to nodes that join later. Keys are always sealed.
+// Invariant: these records are never changed or deleted. server/ca/succession.ts decides from the
+// certificates which ones apply.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';

@@ -1,5 +1,5 @@
-// The certificates that a CA issues to its own servers: no order leads to them, but they are written
-// down like all others, so that an operator finds them, revokes them and has them on the list.
+// Records the certificates that the CA issues to its own servers. They have no order, but are
+// stored like any other so that operators can find and revoke them, and CRLs can list them.
 // Invariant: no account can order, renew, download or revoke one of these.
 
 import type { Transaction } from '../contract/akamu.ts';

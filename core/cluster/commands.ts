@@ -1,6 +1,6 @@
-// What an operator wants of the cluster: to see how it stands, to pin a node by hand, to remove one
-// for ever. Invariant: looking changes nothing; every refusal names a way on.
-// Never here: who may ask, how it is printed.
+// Operators' cluster commands: show the status, register a node by hand, remove one permanently.
+// The shell authorizes the caller and formats the output.
+// Invariant: `status` changes nothing, and every error suggests a fix.
 
 import type { Context, Transaction } from '../contract/akamu.ts';
 import { digestFrom } from '../crdt/digest.ts';
@@ -44,7 +44,7 @@ export function clusterStatus(tx: Transaction, cluster: Gossip) {
     members: [...membership.present]
       .sort((a, b) => (a.node < b.node ? -1 : 1))
       .map((descriptor) => memberStatus(tx, cluster, state, descriptor)),
-    /** Configured URLs at which no node has been met since the start, and that no member has. */
+    /** Configured URLs that belong to no member and have had no handshake since startup. */
     strangers: membership.unidentified.filter((url) => !isOfMember(membership, url)),
     removed: [...membership.removed].sort(),
     leases: tx.node.leases!.size,
@@ -68,23 +68,23 @@ function memberStatus(
   const seen = rounds.seenBy(node);
   const ours = vectorOf(state);
   const reachable = answeredMonoMs === undefined ? null : rounds.isReachable(node);
-  // Whoever is away may write what nobody hears: that both were equal says nothing now.
+  // An unreachable peer may have written since, so an earlier match proves nothing.
   const isEqual = agrees === true && reachable === true;
   return {
     node,
     url: membership.urlOf(node),
     status: 'member',
-    /** Null while it has not been heard of since the start. */
+    /** Null if it has not responded since startup. */
     reachable,
     lastExchangeMs: answeredMonoMs === undefined ? null : tx.now.monoMs - answeredMonoMs,
-    /** Events it lacks, and events it has that this node lacks, when it was last heard. */
+    /** As of the last sync: events that it lacks (`there`) and that this node lacks (`here`). */
     lagEvents: seen === undefined ? null : { there: lag(ours, seen), here: lag(seen, ours) },
     digest: agrees === false ? 'different' : isEqual ? 'equal' : 'unknown',
     incarnation: origin === undefined ? null : incarnationOf(origin),
   } as const;
 }
 
-/** Events of which this node knows, from a member, and that it has not merged; by node id. */
+/** Replication lag by node id: how many events each member has that this node has not merged. */
 export function lags({ gossip, replica }: Context): Map<string, number> {
   if (gossip === undefined) return new Map();
   const { membership, rounds } = gossip;
@@ -93,7 +93,7 @@ export function lags({ gossip, replica }: Context): Map<string, number> {
   return new Map(nodes.map((node) => [node, lag(rounds.seenBy(node) ?? ours, ours)]));
 }
 
-/** How many events `seen` lacks of `all`. */
+/** How many of the events in `all` are missing from `seen`. */
 function lag(all: VersionVector, seen: VersionVector): number {
   let events = 0;
   for (const [origin, seq] of all) events += Math.max(0, seq - (seen.get(origin) ?? 0));

@@ -1,19 +1,17 @@
-// Requests travel, records follow. The node that made a request's nonce answers it: the client has
-// heard from that node last, and there single use is one bit. From there a request goes on to the
-// node that made the order or authorization it is about, which knows most of it.
-//
-// What a node that does not answer means:
-// - It has certainly not taken the request: badNonce, with a nonce of this node, which serves the
-//   client from then on with what was replicated.
-// - Its answer is lost: the same where doing it twice does no harm, else 503.
-// - The maker of the object does not answer: the node that has spent the nonce serves the request.
-//   What it lacks is 503, never 404 (acme/routes.ts). When the maker is back, whoever knows something
-//   of the object that the maker may not have seen yet goes on to serve it. If the request went to the
-//   maker by way of others, and that one knows no such thing: badNonce, and then it is served here.
-// - It is of an older version: it is asked about the nonce alone (redeem.ts).
-// If the node that a request came to has made the object itself, the nonce's node hands it back.
-// Invariant: a request is handed on twice at most, to the maker only after its nonce was spent, and
-// never to a node that was silent and has not been heard again.
+// Request forwarding. A request goes to the node that issued its nonce: the client heard from that
+// node last, and single use is one bit there. From there it goes on to the creator of the order or
+// authorization it refers to, which has the latest state. If the node that first received the
+// request is the creator, the nonce's issuer hands it back. When a node does not respond:
+// - The request was certainly not delivered: badNonce, with a nonce from this node, which serves
+// ~~the client from replicated state from then on.
+// - The response was lost: the same if the request is idempotent, otherwise 503.
+// - It is the object's creator: the node that spent the nonce serves the request, and returns 503
+// ~~instead of 404 for anything it lacks (acme/routes.ts). After the creator is back, a node keeps
+// ~~serving the object while it has changes that the creator may not have seen. If a forwarded
+// ~~request reaches a node that lacks such an object: badNonce, and the retry is served here.
+// - It is a legacy peer: it is only asked to redeem the nonce (redeem.ts).
+// Invariant: a request is forwarded at most twice, to the creator only after its nonce is spent,
+// and never to an unresponsive node until that node has been heard from again.
 
 import type { Context, Transaction } from '../contract/akamu.ts';
 import type { Relayed } from '../contract/effect.ts';
@@ -53,17 +51,17 @@ export const progressOf = slot((_: Memory): Progress => ({}));
 /** The requests that have a call to a peer in flight. */
 export const callsOf = slot((_: Context) => new Map<string, Progress>());
 
-/** Its answer is to come, or has come, or is not for this node to give; undefined: it is served here. */
+/** A request that was handed back, awaits a peer, or has a peer's response. */
 export type Elsewhere =
   | { readonly kind: 'yours' }
   | { readonly kind: 'wait'; readonly key: RecordKey; readonly ms: number }
   | { readonly kind: 'relayed'; readonly from: string; readonly answer: Relayed };
 
-/** What is not the same when it is done twice. */
+/** Routes that are not idempotent. If a forwarded response is lost, return 503, not badNonce. */
 const ONCE = /^\/acme\/(?:key-change|revoke-cert|account\/|authz\/|order\/[\w-]+$)/;
 const NO_ANSWER = 'the node that issued this nonce is unreachable';
 
-/** Hands a request on where another node is to answer it. Throws the problem if none can. */
+/** Forwards a request if needed; undefined if it is served here. Throws if no node can serve it. */
 export function relay(
   tx: Transaction,
   cluster: Gossip,
@@ -115,7 +113,7 @@ function begin(tx: Transaction, cluster: Gossip, input: ClientRequest): Elsewher
   }
   if (nonce.issuer === undefined) return undefined;
   if (via !== undefined) {
-    // Whoever says that a nonce is spent has to be the one who made it.
+    // Only the node that issued a nonce may claim to have spent it.
     progress.isNonceSpent = via.isSpent && nonce.issuer === toHex(issuerOf(via.from));
     if (progress.isNonceSpent) return undefined;
     throw problem('badNonce', 'this nonce was forwarded to a node that did not issue it');
@@ -126,7 +124,7 @@ function begin(tx: Transaction, cluster: Gossip, input: ClientRequest): Elsewher
   return send(tx, cluster, input, issuer, false);
 }
 
-/** What the request says outside; undefined when it is none that could travel. */
+/** The outer JWS; undefined if the request cannot be forwarded. */
 function outerOf(tx: Transaction, web: WebRequest): OuterJws | undefined {
   const { method, contentType, body } = web;
   const mayTravel = method === 'POST' && contentType === 'application/jose+json';
@@ -136,15 +134,15 @@ function outerOf(tx: Transaction, web: WebRequest): OuterJws | undefined {
     progressOf(tx.memory).jws = jws;
     return jws;
   } catch (error) {
-    // It is refused where it came.
+    // A malformed request is rejected by the node that received it.
     if (error instanceof Problem) return undefined;
     throw error;
   }
 }
 
 /**
- * The other member that made what a request is about, unless more may be known of it here, or that
- * member will never answer: then everybody is asked instead.
+ * The peer that created the object of a request. Undefined if this node may have newer state, or if
+ * that peer was removed or is a legacy peer: a sync barrier with all peers applies instead.
  */
 function makerOf(tx: Transaction, cluster: Gossip, { target }: WebRequest): string | undefined {
   const { membership, rounds } = cluster;
@@ -157,7 +155,7 @@ function makerOf(tx: Transaction, cluster: Gossip, { target }: WebRequest): stri
   return covers(rounds.seenBy(maker) ?? EMPTY_VECTOR, dot) ? maker : undefined;
 }
 
-/** The maker may not have heard of it; with a nonce of this node a request for it stays here. */
+/** Whether this node has the object, and would serve a request with its own nonce itself. */
 function isKnownHereAlone(tx: Transaction, cluster: Gossip, web: WebRequest): boolean {
   const { key } = taggedIn(web.target) ?? {};
   return (

@@ -1,8 +1,7 @@
-// Nonces of nodes that do not take requests, since they are of an older version: the issuer is asked
-// to spend the nonce, and answers with a verdict and with what the asker lacks, so a client finds here
-// what it has just made there.
-// Invariant: a request runs only after the issuer said `spent`.
-// Never here: the issuer's side (spend.ts), what a nonce looks like (web/nonce.ts), transport.
+// Redeems nonces of legacy peers, which do not accept forwarded requests. The issuer spends the
+// nonce and returns a verdict with the delta that this node lacks, so the client can read its own
+// writes. The issuer's side is in redeem-issuer.ts, and the nonce format in web/nonce.ts.
+// Invariant: a request runs only after the issuer has responded `spent`.
 
 import type { Transaction } from '../contract/akamu.ts';
 import type { InputOf } from '../contract/input.ts';
@@ -75,7 +74,7 @@ function ask(
   return awaitCall(tx, 'redeem', request);
 }
 
-/** What the issuer has said of the nonce. */
+/** The issuer's verdict. Throws badNonce unless the nonce was spent. */
 function verdictOf(tx: Transaction): Spent {
   const { news } = progressOf(tx.memory);
   if (news?.kind !== 'redeemed') {
@@ -99,14 +98,14 @@ export function receiveRedemption(tx: Transaction, news: InputOf<'redeemed' | 'u
   else if (page !== null) tx.gossip({ kind: 'piggyback-response', from, page });
 }
 
-/** The reason comes from a peer and goes to a client: short, and of plain characters. */
+/** A peer's reason is passed on to the client, so allow only short, printable ASCII. */
 function plain(reason: string = ''): string {
   return /^[\x20-\x7e]{1,120}$/.test(reason)
     ? reason
     : 'the node that issued this nonce rejected it';
 }
 
-/** Undefined when the answer makes no sense. */
+/** Undefined if the response is malformed. */
 function readAnswer(
   json: Json,
 ): { readonly verdict: string; readonly upTo: Dot | null; readonly page: Json } | undefined {

@@ -1,10 +1,9 @@
-// A node gets a new KEM key: when it may, and how its cluster hears of it. The shell makes the key
-// and has it durable in between.
-// A node opens what is sealed to its key and to the one before, so whoever knows either is
-// understood. Invariant: no key is given up while a member that is there may know no later one. A
-// member that was away longer is not understood at first: then the two introduce themselves anew
-// (`doubt` in core/gossip/membership.ts), or the node that has started is told who calls
-// (`callPeer` in core/gossip/session.ts), which takes no key.
+// KEM key rotation: decides when a node may rotate, and announces the new key. In between, the
+// shell generates the key and stores it durably. A node can decrypt with its current and its
+// previous key, so peers may use either.
+// Invariant: no key is discarded while a live member may know no later one. Messages from a member
+// that was unreachable for longer fail at first. The two nodes then repeat the handshake, or the
+// node that has started learns who is calling (core/gossip/handshake.ts); neither needs a key.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { covers } from '../crdt/version-vector.ts';
@@ -12,12 +11,12 @@ import type { NodeDescriptor } from '../gossip/descriptor.ts';
 import type { Gossip } from '../gossip/gossip.ts';
 import { done, refusal } from '../runtime/result.ts';
 
-/** Members that a refusal names. */
+/** The maximum number of members named in an error. */
 const MAX_NAMED = 5;
 
 /**
- * Whether this node may replace its key now. It need not serve. One whose database is older than its
- * last rotation understands nobody before it has rotated, and so need not wait for anybody.
+ * Whether this node may rotate now; it need not be ready. A node whose database predates its last
+ * rotation cannot decrypt anything until it rotates again, so it does not wait for its peers.
  */
 export function mayRotate(
   tx: Transaction,
@@ -41,7 +40,7 @@ export function mayRotate(
   );
 }
 
-/** This node has a new key: it goes by it, and writes it into its record. */
+/** Switches to the new key and writes it to this node's record. */
 export function announceRotation(
   tx: Transaction,
   _: Gossip,
@@ -52,13 +51,13 @@ export function announceRotation(
   return done({ ...descriptor });
 }
 
-/** Members that are there and may not know how this node introduces itself now. */
+/** Live members that may not have this node's current descriptor. */
 function uninformed(tx: Transaction, { membership, rounds }: Gossip): readonly string[] {
   const dot = tx.stored({ kind: 'node', id: membership.self.node })?.dot;
   const live = rounds.live(tx.now.monoMs);
   const members = [...membership.peers].sort();
   return members.filter((node) => {
-    // One failed call does not say that it is gone; and who calls nobody only knows who has called.
+    // One failed call does not mean it is gone, and a passive node only knows its callers.
     const isCalled = !membership.isPassive && rounds.isReachable(node);
     const isThere = isCalled || live.includes(node);
     const seen = rounds.seenBy(node);

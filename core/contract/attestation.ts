@@ -1,22 +1,21 @@
-// What is asked about an attestation, with which a device vouches for itself and a key
-// (draft-ietf-acme-device-attest-09 §5), and what comes of it. Invariant: the answer is a function of
-// the question, clock and trust anchors included.
+// The question and the answer for verifying a device's attestation of itself and a key
+// (draft-ietf-acme-device-attest-09 §5).
+// Invariant: the answer depends only on the question, which includes the time and trust anchors.
 
 import type { DeviceName } from './device.ts';
 
-/** Formats of WebAuthn attestation objects: of Apple, of smallstep for YubiKeys and others, of TPMs. */
+/** WebAuthn attestation formats: Apple, smallstep (for YubiKeys and others) and TPM. */
 export const ATTESTATION_FORMATS = ['apple', 'step', 'tpm'] as const;
 export type AttestationFormat = (typeof ATTESTATION_FORMATS)[number];
 
-/** By format: certificates in padded base64 of DER. A format that is absent is refused. */
+/** Trust anchors by format, as padded base64 of DER. Formats without an entry are rejected. */
 export type AttestationRoots = {
   readonly [format in AttestationFormat]?: readonly string[];
 };
 
-/** What the operator decided about devices. */
 export interface AttestationPolicy {
   readonly roots: AttestationRoots;
-  /** Serial numbers, or whole values, that can be ordered; absent: any. */
+  /** The allowed serial numbers or whole values. If absent, any device is allowed. */
   readonly devices?: ReadonlySet<string>;
 }
 
@@ -33,6 +32,6 @@ export interface AttestationQuestion {
 
 export interface AttestedKey {
   readonly format: AttestationFormat;
-  /** As `CsrFacts.spkiHash`: only a request with this key gets the certificate. */
+  /** As in `CsrFacts.spkiHash`. Only a CSR with this key gets the certificate. */
   readonly spkiHash: string;
 }

@@ -1,8 +1,7 @@
-// Names of devices (draft-ietf-acme-device-attest-09 §3, §4): the serial number that a maker gave one,
-// and that of the chip that has its keys.
-// Invariant: a value stands as it was ordered, byte for byte; nothing is normalized, since makers
-// tell two devices apart by any character. Never here: how a device shows that it has such a name
-// (io/validate/device-attest-01.ts).
+// Device identifiers (draft-ietf-acme-device-attest-09 §3, §4): the serial number of a device, or
+// of the hardware module that holds its keys. io/validate/device-attest-01.ts validates them.
+// Invariant: values are kept byte for byte and never normalized, because any character may
+// distinguish two of a manufacturer's devices.
 
 import type { Identifier, IdentifierReading } from './identifier.ts';
 
@@ -13,19 +12,18 @@ export interface DeviceName extends Identifier {
   readonly type: DeviceType;
 }
 
-/** What a value consists of. */
 export interface DeviceParts {
   readonly serial: string;
-  /** Who assigned it, or what kind of module it is: a dotted object identifier. */
+  /** The assigner or the module type, as a dotted OID. */
   readonly oid?: string;
 }
 
-/** Records and certificates have to hold it, and pages to show it. */
+/** Keeps values small enough for records, certificates and the web console. */
 const MAX_LENGTH = 200;
 const ARC = '(?:0|[1-9]\\d*)';
-/** §3.1: serial number, and an object identifier behind a slash. */
+/** §3.1: a serial number, optionally followed by a slash and an OID. */
 const VALUE = new RegExp(`^([^/]+)(?:/((?:[01]\\.[1-3]?\\d|2\\.${ARC})(?:\\.${ARC})*))?$`, 'u');
-/** What nobody can see, or what turns the text around it; and halves of a character. */
+/** Invisible and control characters, bidirectional overrides and lone surrogates. */
 const UNSEEN = /[\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff]|\p{Cc}|\p{Cs}/u;
 
 export function isDevice(name: Identifier): name is DeviceName {
@@ -52,7 +50,7 @@ export function readDevice(type: DeviceType, value: string): IdentifierReading {
   return { ok: true, value: { type, value } };
 }
 
-/** The parts of a value that was read. */
+/** Splits a value that `readDevice` has accepted. */
 export function partsOf({ value }: DeviceName): DeviceParts {
   const [serial = '', oid] = value.split('/');
   return { serial, ...(oid !== undefined && { oid }) };

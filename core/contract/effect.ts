@@ -18,48 +18,48 @@ export interface WebResponse {
   readonly route: string;
   /** Problem type when the answer is a problem document, for metrics. */
   readonly problem?: string;
-  /** The node that has answered, where that was another one. */
+  /** The node that produced the response, if the request was forwarded. */
   readonly from?: string;
-  /** The node that has handed the request on is to answer it; the rest is of no meaning then. */
+  /** The forwarding node must serve the request itself; the other members are then ignored. */
   readonly handedBack?: HandedBack;
 }
 
 /**
- * Why a request comes back to the node that has handed it on: nobody has looked at it; or its nonce is
- * spent, and it is about something which that node has made itself.
+ * Why a forwarded request is handed back. `not taken`: it was not processed. `yours`: its nonce is
+ * now spent, and the forwarding node created the object that it refers to.
  */
 export type HandedBack = 'not taken' | 'yours';
 
-/** An answer of another node, as it travels. */
+/** The response to a forwarded request, as it is sent between nodes. */
 export type Relayed = Pick<WebResponse, 'status' | 'headers' | 'body'>;
 
 export type FeatureEffect =
-  /** Probe a challenge, once; comes back as `validated`. */
+  /** Make one validation attempt; comes back as `validated`. */
   | {
       readonly kind: 'validate';
       readonly authorization: string;
       readonly request: ValidationRequest;
     }
-  /** Sign a certificate, once CAA has allowed all that is asked of it; comes back as `issued`. */
+  /** Sign a certificate if all the CAA checks pass; comes back as `issued`. */
   | {
       readonly kind: 'issue';
       readonly request: IssueRequest;
       readonly caa: readonly CaaQuestion[];
     }
-  /** Sign a revocation list over all that is durable by now; comes back as `crl-built`. */
+  /** Sign a CRL of all revocations that are durable by now; comes back as `crl-built`. */
   | {
       readonly kind: 'build-crl';
       readonly ca: string;
       readonly number: number;
-      /** 32 bits that tell nodes apart: the list's number is `number` followed by these. */
+      /** 32 bits that distinguish nodes: the CRL number is `number` followed by these. */
       readonly tag: number;
-      /** `thisUpdate` of the list that was shown last. */
+      /** `thisUpdate` of the CRL that was served last. */
       readonly shownMs: number;
       readonly thisUpdateMs: number;
       readonly nextUpdateMs: number;
     }
   /**
-   * Hand a POST of a client on to the node that made its nonce or what it is about; comes back as
+   * Forward a client's POST to the issuer of its nonce or the creator of its object; comes back as
    * `relayed` or `unrelayed`.
    */
   | {
@@ -71,9 +71,9 @@ export type FeatureEffect =
       readonly target: string;
       /** Of the media type `application/jose+json`. */
       readonly body: string;
-      /** Its nonce was this node's, and is spent. */
+      /** This node issued the nonce and has spent it. */
       readonly isSpent: boolean;
-      /** As the request has it. */
+      /** As in `WebRequest`. */
       readonly client?: string;
     }
   /** Have a request's nonce spent by the node that issued it; comes back as `redeemed` or `unredeemed`. */
@@ -84,7 +84,7 @@ export type FeatureEffect =
       readonly url: string;
       /** As the client sent it. */
       readonly nonce: string;
-      /** What we lack of the issuer's, as in an ask. */
+      /** A piggybacked sync request for the issuer's writes that this node lacks. */
       readonly ask: Json;
     }
   /** Ask a member about the issuance log; comes back as `polled` or `unpolled`. */
@@ -114,11 +114,10 @@ export type Effect = RuntimeEffect<{
 export type EffectOf<K extends Effect['kind']> = Extract<Effect, { kind: K }>;
 
 /**
- * True for an ask for the next page of a fetch, for what requests want of other nodes, and for what
- * other nodes have answered to them. These need not wait for the disk: they hand nothing over that was
- * written here, and the vector and the cursor that they name mean nothing to the peer but what to
- * send. So the next page is on its way while this one becomes durable, and a client does not wait for
- * what others have written.
+ * True for effects that need not wait for the disk: a sync request for the next delta, calls to
+ * peers on behalf of a client request, and the peers' responses to those. They reveal nothing
+ * written here, and their vector and cursor only tell the peer what to send. So the next delta is
+ * in flight while this one is persisted, and a client does not wait for other clients' writes.
  */
 export function goesAhead(effect: Effect): boolean {
   if (effect.kind === 'relay' || effect.kind === 'redeem') return true;

@@ -1,7 +1,7 @@
-// Names a certificate can hold: DNS names (RFC 8555 §7.1.4, wildcards §7.1.3), IP addresses
-// (RFC 8738), devices (device.ts) and mail addresses (mail-address.ts).
-// Invariant: every Identifier that leaves this file is canonical, so two are the same name exactly when
-// their text is the same. Never here: policy about which names we issue for.
+// Identifiers: DNS names (RFC 8555 §7.1.4, wildcards §7.1.3), IP addresses (RFC 8738), devices
+// (device.ts) and email addresses (mail-address.ts). Name policy is applied elsewhere.
+// Invariant: every Identifier returned from here is canonical, so two are the same name if and only
+// if their text is equal.
 
 import { DEVICE_TYPES, type DeviceType, readDevice } from './device.ts';
 import { canonicalIp } from './ip-address.ts';
@@ -10,8 +10,8 @@ import { readMailAddress } from './mail-address.ts';
 export type IdentifierType = 'dns' | 'ip' | 'email' | DeviceType;
 
 /**
- * A canonical name: lower-case A-labels, possibly with a leading `*.`, an RFC 5952 address, a mail
- * address, or what a device is called.
+ * A canonical name: lower-case A-labels with an optional leading `*.`, an RFC 5952 address, an
+ * email address or a device identifier.
  */
 export interface Identifier {
   readonly type: IdentifierType;
@@ -26,7 +26,7 @@ export type IdentifierReading =
       readonly reason: string;
     };
 
-/** Tested before lower-casing, which makes an ASCII k of the Kelvin sign (U+212A). */
+/** Tested before lower-casing, which would turn the Kelvin sign (U+212A) into an ASCII k. */
 const LABEL = /^(?!-)[a-z0-9_-]{1,63}(?<!-)$/i;
 const MAX_NAME_LENGTH = 253;
 
@@ -47,7 +47,7 @@ export function readIdentifier(input: unknown): IdentifierReading {
   return unsupported(type);
 }
 
-/** The refusal of a type that is unknown, or not offered. */
+/** The error for a type that is unknown or disabled. */
 export function unsupported(type: string): Extract<IdentifierReading, { ok: false }> {
   const reason = `identifier type "${type.slice(0, 40)}" is not supported; use dns or ip`;
   return { ok: false, problem: 'unsupportedIdentifier', reason };

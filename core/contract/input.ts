@@ -16,8 +16,8 @@ export interface WebRequest {
   /** The body as text, or why there is none. */
   readonly body: string | BodyFault;
   /**
-   * The client's address, or its network of 64 bits for IPv6, as one can have all of them. Absent where
-   * no rule is about clients.
+   * The client's address, or its /64 network for IPv6, since one client can control all of that.
+   * Absent unless a per-client rate limit is configured.
    */
   readonly client?: string;
 }
@@ -27,30 +27,30 @@ export interface BodyFault {
   readonly fault: (typeof BODY_FAULTS)[number];
 }
 
-/** Another node hands a request on: this one made its nonce, or what it is about. */
+/** Marks a forwarded request: this node issued its nonce or created its object. */
 export interface Via {
-  /** Node id of that node, as its message proves. */
+  /** The authenticated id of the forwarding node. */
   readonly from: string;
-  /** The nonce was that node's, which has spent it. */
+  /** That node issued the nonce and has spent it. */
   readonly isSpent: boolean;
 }
 
 /**
- * Why another node has not answered a request: it has handed it back; it does not know what a request
- * handed on is; or nobody can tell. What never got there was `not taken`.
+ * Why a peer did not respond: it handed the request back, it does not support the message, or the
+ * outcome is unknown (`lost`). A request that was never delivered is `not taken`.
  */
 export type Unanswered = HandedBack | 'not understood' | 'lost';
 
 export type InputOf<K extends FeatureInput['kind']> = Extract<FeatureInput, { kind: K }>;
 
 export type FeatureInput =
-  /** `entropy`: 32 unpredictable bytes, from which every id this request makes is drawn. */
+  /** `entropy`: 32 random bytes from which all ids created by this request are derived. */
   | {
       readonly kind: 'request';
       readonly request: number;
       readonly web: WebRequest;
       readonly entropy: Uint8Array;
-      /** Absent when it came from its client. */
+      /** Absent if the request came directly from the client. */
       readonly via?: Via;
     }
   | {
@@ -62,7 +62,7 @@ export type FeatureInput =
   | {
       readonly kind: 'issued';
       readonly order: string;
-      /** What it was made of, as in the request. */
+      /** The CSR, as in the request. */
       readonly csr: string;
       readonly result: IssueAnswer;
     }
@@ -71,10 +71,10 @@ export type FeatureInput =
       readonly ca: string;
       readonly number: number;
       readonly der: Uint8Array;
-      /** Serials whose keys were reported as compromised to a version that did not note the keys. */
+      /** Serials revoked for key compromise by an older version, which did not record the keys. */
       readonly unnoted?: readonly string[];
     }
-  /** What another node has answered to a request that was handed on to it, or that it did not. */
+  /** The outcome of a forwarded request. */
   | {
       readonly kind: 'relayed';
       readonly request: number;
@@ -87,7 +87,7 @@ export type FeatureInput =
       readonly peer: string;
       readonly why: Unanswered;
     }
-  /** A peer wants nonces of ours spent; to be answered with a `tell` of the same exchange. */
+  /** A peer asks to redeem this node's nonces. Respond with a `reply` for the same exchange. */
   | {
       readonly kind: 'redeem-asked';
       readonly exchange: number;
@@ -95,7 +95,7 @@ export type FeatureInput =
       readonly nonces: readonly string[];
       readonly ask: Json;
     }
-  /** What the issuer of a request's nonce answered, or that it did not. */
+  /** The outcome of redeeming a nonce with its issuer. */
   | {
       readonly kind: 'redeemed';
       readonly request: number;
@@ -103,14 +103,14 @@ export type FeatureInput =
       readonly answer: Json;
     }
   | { readonly kind: 'unredeemed'; readonly request: number; readonly reason: string }
-  /** A member asks about the issuance log; to be answered with a `tell` of the same exchange. */
+  /** A peer asks about the issuance log. Respond with a `reply` for the same exchange. */
   | {
       readonly kind: 'poll-asked';
       readonly exchange: number;
       readonly from: string;
       readonly question: Json;
     }
-  /** What a member answered to our question about the log, or that it did not. */
+  /** The outcome of this node's question about the issuance log. */
   | {
       readonly kind: 'polled';
       readonly from: string;

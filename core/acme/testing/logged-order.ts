@@ -36,7 +36,7 @@ export const policy = {
   log: { id: 'log', founder: 'a', intervalMs: 3_600_000 },
 } as const;
 
-/** First the entry; then the certificate, for a proof that leads from it to what was signed. */
+/** Returns the entry first, then the certificate once it is given a valid inclusion proof. */
 export function issuer(request: IssueRequest): IssueAnswer {
   const { proof, ...rest } = request;
   if (request.ca !== 'log') return plainIssue(request);
@@ -57,7 +57,7 @@ export function issuer(request: IssueRequest): IssueAnswer {
   return { ok: true, certificate: { ...made.certificate, serial, der } };
 }
 
-/** An order of the profile that is finalized, and where it is. Meanwhile time passes for all. */
+/** Creates and finalizes an order with the MTC profile. `pass` advances time while it waits. */
 export function ordered(
   rig: Rig,
   name: string,
