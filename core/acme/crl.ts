@@ -1,5 +1,6 @@
 // Decides when to build a CRL and how to number it (RFC 5280 §5). A CRL is built on demand, if a
 // certificate was revoked since the last one or half of its lifetime has passed.
+//
 // A CRL number is a counter followed by 32 bits that identify its creator (§5.2.3). The counter is
 // replicated, and a new CRL's counter exceeds all that the node knows of, so numbers increase on
 // each node and in causal order. Nodes that have not seen each other's CRLs, briefly or in a

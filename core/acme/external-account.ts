@@ -1,12 +1,15 @@
 // External account binding (RFC 8555 §7.3.4). An EAB key from the config file becomes a record with
 // a sealed secret, so that every node knows it. Unless it is shared, a key is for one account.
+//
 // In a cluster a configured key works while every node that has listed it still lists it, with the
 // same secret (core/object/eab-listing.ts). Removing it from one file disables it everywhere, and
 // putting it back enables it again. A single node goes by its config file.
+//
 // A key can be used once on each side of a partition. The earlier use wins, and the other account
 // counts as revoked on every node that knows of both. That is permanent, because a merge can only
 // make the first use earlier. No data is lost, but the owner needs a new account key and a new EAB
 // key. For this reason a used key may be revoked, but never deleted.
+//
 // Invariant: a secret leaves this file only sealed, hashed or as a MAC key.
 
 import type { Transaction } from '../contract/akamu.ts';

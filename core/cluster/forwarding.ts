@@ -3,13 +3,14 @@
 // authorization it refers to, which has the latest state. If the node that first received the
 // request is the creator, the nonce's issuer hands it back. When a node does not respond:
 // - The request was certainly not delivered: badNonce, with a nonce from this node, which serves
-// ~~the client from replicated state from then on.
+//   the client from replicated state from then on.
 // - The response was lost: the same if the request is idempotent, otherwise 503.
 // - It is the object's creator: the node that spent the nonce serves the request, and returns 503
-// ~~instead of 404 for anything it lacks (acme/routes.ts). After the creator is back, a node keeps
-// ~~serving the object while it has changes that the creator may not have seen. If a forwarded
-// ~~request reaches a node that lacks such an object: badNonce, and the retry is served here.
+//   instead of 404 for anything it lacks (acme/routes.ts). After the creator is back, a node keeps
+//   serving the object while it has changes that the creator may not have seen. If a forwarded
+//   request reaches a node that lacks such an object: badNonce, and the retry is served here.
 // - It is a legacy peer: it is only asked to redeem the nonce (redeem.ts).
+//
 // Invariant: a request is forwarded at most twice, to the creator only after its nonce is spent,
 // and never to an unresponsive node until that node has been heard from again.
 

@@ -2,8 +2,9 @@
 // shell generates the key and stores it durably. A node can decrypt with its current and its
 // previous key, so peers may use either.
 // Invariant: no key is discarded while a live member may know no later one. Messages from a member
-// that was unreachable for longer fail at first. The two nodes then repeat the handshake, or the
-// node that has started learns who is calling (core/gossip/handshake.ts); neither needs a key.
+// that was unreachable for longer fail at first. The two nodes then repeat the handshake (`doubt`
+// in core/gossip/membership.ts), or the node that has started is told who is calling, which needs
+// no key.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { covers } from '../crdt/version-vector.ts';

@@ -1,14 +1,13 @@
-// IP addresses as text and bytes: RFC 4291 §2.2 forms in, RFC 5952 canonical text out.
-// Invariant: canonicalIp(canonicalIp(x)) is canonicalIp(x). Never here: which addresses are
-// private or allowed.
+// Converts IP addresses between text and bytes: accepts the forms of RFC 4291 §2.2 and produces
+// canonical RFC 5952 text. Address policy is elsewhere. Invariant: `canonicalIp` is idempotent.
 
-/** The RFC 5952 text of an address (dotted quad for IPv4), or undefined when it is none. */
+/** The RFC 5952 text of an address (dotted quad for IPv4); undefined if it is invalid. */
 export function canonicalIp(text: string): string | undefined {
   const octets = ipToBytes(text);
   return octets === undefined ? undefined : bytesToIp(octets);
 }
 
-/** 4 or 16 bytes, or undefined when the text is no address. Zone ids are refused. */
+/** 4 or 16 bytes; undefined if the text is not an address. Zone ids are rejected. */
 export function ipToBytes(text: string): Uint8Array | undefined {
   return text.includes(':') ? parseIpv6(text) : parseIpv4(text);
 }
@@ -51,7 +50,7 @@ function parseIpv6(text: string): Uint8Array | undefined {
   return Uint8Array.from([...head, ...new Array<number>(missing).fill(0), ...tail]);
 }
 
-/** Octets of colon-separated groups; the last may be a dotted quad when `mayEndInIpv4`. */
+/** The bytes of colon-separated groups; the last may be a dotted quad if `mayEndInIpv4`. */
 function parseGroups(text: string, mayEndInIpv4: boolean): number[] | undefined {
   if (text === '') return [];
   const octets: number[] = [];

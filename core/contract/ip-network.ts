@@ -1,16 +1,15 @@
-// Networks of IP addresses in CIDR notation (RFC 4632 §3.1, RFC 4291 §2.3).
-// Invariant: a network covers addresses of its own family only; IPv4 inside IPv6 is no IPv4 here.
-// Never here: which networks are private or allowed.
+// IP networks in CIDR notation (RFC 4632 §3.1, RFC 4291 §2.3). Address policy is elsewhere.
+// Invariant: a network covers only its own family, and an IPv4-mapped address counts as IPv6.
 
 import { bytesToIp, ipToBytes } from './ip-address.ts';
 
 export interface IpNetwork {
-  /** 4 or 16 bytes; those beyond `bits` are the host's, and mean nothing. */
+  /** 4 or 16 bytes. The host bits, beyond `bits`, are ignored. */
   readonly prefix: Uint8Array;
   readonly bits: number;
 }
 
-/** `10.0.0.0/8`, `fd00::/8`; an address alone is a network of one. */
+/** Parses `10.0.0.0/8` or `fd00::/8`. A bare address is a network of one host. */
 export function parseNetwork(text: string): IpNetwork | undefined {
   const [address = '', digits, ...rest] = text.split('/');
   const prefix = ipToBytes(address);
@@ -29,7 +28,7 @@ export function covers({ prefix, bits }: IpNetwork, bytes: Uint8Array): boolean 
   });
 }
 
-/** The same network with all bits of the host zero. */
+/** The same network with the host bits cleared. */
 export function withoutHost({ prefix, bits }: IpNetwork): IpNetwork {
   return { prefix: prefix.map((byte, index) => byte & maskAt(index, bits)), bits };
 }

@@ -1,11 +1,12 @@
-// What the core asks of the CA and what it gets back. Invariant: the to-be-signed certificate is a
-// function of this request and the CA alone, so two nodes that issue for one order make the same
-// one (serial from a PRF under a CA-derived secret over order and CSR, validity from the order).
+// The core's requests to the signer, and their results.
+// Invariant: the TBSCertificate depends only on the request and the CA, so two nodes that issue for
+// one order produce the same one. The serial is a PRF of the order and the CSR under a secret
+// derived from the CA, and the validity comes from the order.
 
 import type { Identifier } from './identifier.ts';
 
 export interface IssueRequest {
-  /** Id of the `[[ca]]` that issues. */
+  /** The id of the issuing `[[ca]]`. */
   readonly ca: string;
   readonly order: string;
   /** Canonical and sorted; equal to the names of the CSR. */
@@ -15,17 +16,17 @@ export interface IssueRequest {
   /** Unix milliseconds. The profile's validity counts from here when `notAfterMs` is absent. */
   readonly notBeforeMs: number;
   readonly notAfterMs?: number;
-  /** Of the order's profile. Absent: what the CA gives everybody. */
+  /** The terms of the order's profile. If absent, the CA's defaults apply. */
   readonly terms?: CertificateTerms;
-  /** Of a Merkle Tree certificate, once its entry is in the log. */
+  /** For a Merkle Tree Certificate, once its entry is in the log. */
   readonly proof?: LogProof;
 }
 
-/** Where an entry of the log is, and what the log's key has signed: bytes in base64. */
+/** An inclusion proof for a log entry, with the log's signature. Bytes are in base64. */
 export interface LogProof {
   /** Its index in the log. */
   readonly place: number;
-  /** The subtree that was signed: its first entry, and the one behind its last. */
+  /** The signed subtree, as the interval [start, end). */
   readonly start: number;
   readonly end: number;
   /** Hashes from the entry up to the subtree. */
@@ -39,7 +40,7 @@ export type DottedOid = `${number}.${string}`;
 /** emailProtection (RFC 5280 §4.2.1.12). */
 export const MAIL_PURPOSE: DottedOid = '1.3.6.1.5.5.7.3.4';
 
-/** RFC 5280 §4.2.1.3: what the key of a leaf can be for. */
+/** RFC 5280 §4.2.1.3: the key usages that a leaf can have. */
 export const LEAF_KEY_USAGES = [
   'digitalSignature',
   'contentCommitment',
@@ -59,21 +60,21 @@ export const SUBJECT_PARTS = [
 ] as const;
 export type SubjectPart = (typeof SUBJECT_PARTS)[number];
 
-/** What a profile settles of a certificate, for as long as the order lives. Stands in records. */
+/** The parts of a certificate that a profile determines. They are stored in the order. */
 export type CertificateTerms = {
-  /** Id of the CA that issues. */
+  /** The id of the issuing CA. */
   readonly ca: string;
   readonly validityMs: number;
-  /** Of these a key gets those that its kind can do. */
+  /** A certificate gets those that its key type supports. */
   readonly keyUsages: readonly LeafKeyUsage[];
   /** RFC 5280 §4.2.1.12. */
   readonly purposes: readonly DottedOid[];
-  /** Kinds of key that are certified, as `CsrFacts.keyType`. Absent: all. */
+  /** The allowed key types, as in `CsrFacts.keyType`. If absent, all are allowed. */
   readonly keyTypes?: readonly string[];
   readonly subject: { readonly [part in SubjectPart]?: string };
   /** Whether the first DNS name is in the subject too. */
   readonly hasCommonName: boolean;
-  /** False: it names no place to ask about it, and says so (RFC 9608). */
+  /** If false, the certificate has no CRL or OCSP URL, and has noRevAvail (RFC 9608). */
   readonly isRevocable: boolean;
 };
 
@@ -89,8 +90,8 @@ export interface IssuedCertificate {
 }
 
 /**
- * Why there is no certificate: `serverInternal` is our fault (lint refused what we made), `caa` and
- * `dns` tell what CAA said or that nobody could be asked, the others are the client's.
+ * Why issuance failed. `serverInternal` is the server's fault, such as a lint failure. `caa` means
+ * that CAA forbids it, and `dns` that the CAA lookup failed. The rest are client errors.
  */
 export const ISSUE_PROBLEMS = [
   'badCSR',
@@ -103,7 +104,7 @@ export const ISSUE_PROBLEMS = [
 ] as const;
 export type IssueProblem = (typeof ISSUE_PROBLEMS)[number];
 
-/** Which of them an order tells of, by its URN. A newer version can have written others. */
+/** Maps an order's error URN to one of these. A newer version may have written others. */
 export function issueProblemOf(type: string): IssueProblem {
   return ISSUE_PROBLEMS.find((known) => type.endsWith(`:${known}`)) ?? 'serverInternal';
 }
@@ -112,5 +113,5 @@ export type IssueResult =
   | { readonly ok: true; readonly certificate: IssuedCertificate }
   | { readonly ok: false; readonly problem: IssueProblem; readonly detail: string };
 
-/** Or what has to be in the issuance log before there is a certificate: an entry in base64. */
+/** A result, or the base64 entry that must be in the issuance log before there is a certificate. */
 export type IssueAnswer = IssueResult | { readonly ok: true; readonly entry: string };

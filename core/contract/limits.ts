@@ -1,111 +1,111 @@
-// The bounds of the features, on top of those of the runtime, and the relations between them.
-// Invariant: nothing in the core grows without one of these. Never here: what an operator sets
-// (policy.ts), or bounds of the shell (io/).
+// The features' limits, in addition to the runtime's, and the relations between them. Operator
+// settings are in policy.ts, and the shell's limits in io/.
+// Invariant: everything that grows in the core is bounded by one of these.
 
 import { assert } from '../lib/assert.ts';
 import { LIMITS as RUNTIME_LIMITS } from '../lib/limits.ts';
 
 export const LIMITS = {
   ...RUNTIME_LIMITS,
-  /** Authorizations that are indexed at once after a start. */
+  /** Authorizations indexed per page at startup. */
   indexPage: 200,
-  /** Valid authorizations found by name without asking the database. */
+  /** Valid authorizations in the in-memory index. */
   reusableAuthorizations: 8_192,
-  /** Accounts, names and clients whose orders of the last hour are counted. */
+  /** Accounts, names and clients that have rate limit counters. */
   rates: 65_536,
-  /** Bits of the filter for names beyond those: of 400,000, one new name in a hundred is asked. */
+  /** Bloom filter bits for names evicted from that index: 1% false positives at 400,000 names. */
   reusableFilterBits: 4_194_304,
 
-  /** Pages of a node's audit log, and about how many characters each of them has. */
+  /** Pages in a node's audit log, and the approximate characters per page. */
   auditPages: 8_192,
   auditPageLength: 6_000,
-  /** Of one line. */
+  /** Characters per line. */
   auditLineLength: 4_000,
   /** Lines of one chain that wait for the node to become ready. More are appended at once. */
   auditBacklogLines: 200,
-  /** Operators that were not deleted. */
+  /** Operators, not counting deleted ones. */
   operators: 200,
 
-  /** How long a request waits for another node; the shell gives up a little sooner. */
+  /** How long a forwarded request waits for the peer. The shell times out a little sooner. */
   relayMs: 5500,
-  /** When that node answers at the latest, also where it hands the request on to a third one. */
+  /** The peer's deadline for responding, even if it forwards the request to a third node. */
   relayedMs: 4000,
   relayedSpentMs: 3000,
-  /** Nonces that a node of an older version has spent with one call. */
+  /** Nonces that a legacy peer may redeem in one call. */
   redemptionNonces: 64,
-  /** How long it then waits for what the issuer had written before, where a page was not enough. */
+  /** How long a request then waits for the issuer's earlier writes, if one delta was not enough. */
   coverageMs: 1000,
-  /** What the answer about a nonce carries at most. */
+  /** The size of the delta in a redemption response. */
   redemptionRecords: 200,
   redemptionBytes: 262_144,
 
-  /** Certificates that the issuance log may lack, as far as this node remembers them. */
+  /** Certificates that may be missing from the issuance log, tracked in memory. */
   logBacklog: 4_096,
-  /** How often it is noted up to where they are known, so that a start need not read all certificates. */
+  /** How often that backlog is saved, so that startup need not scan all certificates. */
   logNoteMs: 60_000,
-  /** They are all read again if that was so long ago. */
+  /** Startup scans all certificates anyway if the last full scan is older than this. */
   logWalkMs: 2_592_000_000,
   /** Orders that wait for an entry in the issuance log, in memory; others wait in the database. */
   loggedOrders: 4_096,
-  /** Certificates that are made in one go when the log has proven their orders: some milliseconds each. */
+  /** Certificates issued in one step after the log is signed. Each takes a few milliseconds. */
   provenOrders: 256,
-  /** Characters of a batch of the log: large entries come in smaller batches. */
+  /** Characters per log batch, so batches of large entries have fewer of them. */
   logBatchLength: 262_144,
-  /** Pause between batches, while there is enough for more. */
+  /** The pause between batches while there is a backlog. */
   logPauseMs: 100,
-  /** How soon questions about the log are asked again. */
+  /** The retry delay for issuance log requests. */
   logRetryMs: 1_000,
-  /** How far apart checkpoints are signed at least. */
+  /** The minimum interval between signed checkpoints. */
   logSignPauseMs: 1_000,
-  /** How long a node that is about to stop waits at most until others know what it leaves to them. */
+  /** How long a stopping node waits for its peers to learn of the leases it has released. */
   leaveMs: 2_000,
-  /** How much that is, and how long it leaves the log alone. */
+  /** How many leases it releases, and for how long it stops writing the log. */
   leftAtOnce: 256,
   awayMs: 30_000,
-  /** How far ahead of all that were heard of an epoch may be. */
+  /** How far an epoch may be ahead of the highest one seen. */
   logEpochs: 1_048_576,
 
   /** Identifiers in one order. */
   orderIdentifiers: 100,
-  /** Labels of a domain whose authorization is looked for when a name below it is ordered. */
+  /** Labels in a parent domain that is searched for a subdomain authorization. */
   domainLabels: 16,
-  /** Orders on one page of an account's list, and the authorizations that all of them have. */
+  /** Orders on one page of an account's list, and their authorizations in total. */
   ordersPage: 100,
   ordersPageAuthorizations: 1_000,
   /**
-   * Characters of what an operator adds to the files of a CA: versions that do not know the kind
-   * take no larger fields.
+   * Characters in an imported CA file. Versions that do not know this record kind reject larger
+   * fields.
    */
   caFileLength: 15_000,
-  /** Certificates that one command of an operator recalls: a page, and one transaction. */
+  /** Certificates recalled by one command: one page, in one transaction. */
   recalledAtOnce: 200,
-  /** Things that operators are told of at once. */
+  /** Notifications handled by one command. */
   noticesAtOnce: 200,
-  /** How long an answer about CAA counts (CA/Browser Forum BR 3.2.2.8). */
+  /** How long a CAA result is valid (CA/Browser Forum BR 3.2.2.8). */
   caaFreshMs: 28_800_000,
   /** Contacts of one account. */
   contacts: 10,
   /** Length of one contact URL, characters. */
   contactLength: 320,
-  /** Valid authorizations of one account for one name that a search looks at. */
+  /** Authorizations examined per account and name when searching for one to reuse. */
   reuseCandidates: 10,
-  /** How long one must last to be used again, if orders last as long. */
+  /** The remaining lifetime that an authorization needs for reuse, unless orders expire sooner. */
   reuseMinMs: 3_600_000,
   /** Length of a JSON payload's `csr`, characters: room for ML-DSA-87 and a hundred names. */
   csrLength: 49_152,
   /** Length of an `attObj`, characters: room for a TPM with a chain of RSA certificates. */
   attestationLength: 32_768,
 
-  /** Nonces issued and not yet spent that are remembered, one bit each. */
+  /** The number of recent nonces that are tracked, at one bit each. */
   nonceWindow: 4_194_304,
   /** Clients pool nonces and send them much later. */
   nonceLifetimeMs: 86_400_000,
 
-  /** A request for something under way is answered no later than this. */
+  /** How long a poll of an order or authorization in progress is held. */
   longPollMs: 1000,
   /** A finalize request waits this long for its certificate before it answers `processing`. */
   finalizeWaitMs: 10_000,
-  /** What a client that must wait is told (Retry-After). */
+  /** Retry-After for a client that has to wait. */
   retryAfterSecs: 1,
 } as const;
 

@@ -1,40 +1,40 @@
-// The issuance log between core and host: what the log is, and what its key has to sign.
-// Invariant: every node signs for itself, and only for batches that a majority has on disk; equal
-// sizes have equal hashes on all nodes. Never here: entries (core/issuance-log/entry.ts), how the log lies in
-// a database (core/issuance-log/rows.ts), signatures.
+// The issuance log's interface between core and host: its policy, and what its key must sign.
+// Invariant: each node signs for itself, and only batches that a majority has on disk. Equal sizes
+// have equal hashes on all nodes. See core/issuance-log for entries (entry.ts) and storage
+// (rows.ts).
 
-/** What records call the CA that issues through the log; beside a log no configured CA has this id. */
+/** The id of the CA that issues through the log. It is reserved while the log is enabled. */
 export const LOG_CA = 'log';
 
-/** Absent from the policy: this node keeps no log. */
+/** If this is absent from the policy, the node has no log. */
 export interface LogPolicy {
   /**
-   * Names the log: follows from its key, so that another key begins another log. 1 to 64 characters
-   * of A-Z, a-z, 0-9, `-` and `_`.
+   * Derived from the log's key, so a new key starts a new log. 1 to 64 characters from A-Z, a-z,
+   * 0-9, `-` and `_`.
    */
   readonly id: string;
   /**
-   * The id of the node that has made the log's key. It alone votes on the first batch, so all nodes
-   * must say the same here: it has to be copied with the key.
+   * The id of the node that generated the log's key. It is the only voter on the first batch, so
+   * all nodes must agree on it: it has to be copied along with the key.
    */
   readonly founder: string;
-  /** How often the log grows, when there is something for it. */
+  /** How often pending entries are appended. */
   readonly intervalMs: number;
   /**
-   * What the small file beside the log's key says, if there is one: see core/issuance-log/vote-file.ts. It is
-   * read when this policy is put in force, and whenever a node starts under it.
+   * The contents of the vote file, if it exists (core/issuance-log/vote-file.ts). It is read when
+   * this policy is applied and at every startup.
    */
   readonly voteFile?: string;
 }
 
-/** A subtree of the log: the entries from `start` on, without the one at `end`. */
+/** A subtree of the log: the entries in [start, end). */
 export interface LogSubtree {
   readonly start: number;
   readonly end: number;
   readonly hash: Uint8Array;
 }
 
-/** What the log's key is to sign: the log at one size, and subtrees that cover what is new in it. */
+/** A signing request: the log's root at one size, and the subtrees that cover its new entries. */
 export interface LogOrder {
   /** `LogPolicy.id`. */
   readonly log: string;

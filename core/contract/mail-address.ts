@@ -1,16 +1,16 @@
-// Mail addresses as names of certificates (RFC 8823 §3, RFC 5321 §4.1.2): a mailbox at a domain.
-// Invariant: the domain is in lower case, the mailbox as it was ordered, since only its own server knows
-// whether case matters there.
+// Email addresses as certificate identifiers (RFC 8823 §3, RFC 5321 §4.1.2).
+// Invariant: the domain is lower-cased. The local part is kept as ordered, because only its mail
+// server knows whether it is case-sensitive.
 
 import type { IdentifierReading } from './identifier.ts';
 
-/** RFC 5321 §4.5.3.1, and what a path leaves to an address. */
+/** RFC 5321 §4.5.3.1: the limits for a local part, and for an address within a path. */
 const MAX_MAILBOX = 64;
 const MAX_LENGTH = 254;
-/** Dot-string without `*`, which no such identifier has (RFC 8823 §3). */
+/** A Dot-string without `*`, which RFC 8823 §3 forbids. */
 const MAILBOX = /^[\w!#$%&'+/=?^`{|}~-]+(?:\.[\w!#$%&'+/=?^`{|}~-]+)*$/;
 
-/** Reads an address such as `alice@example.com`, and its domain by `readDomain`. */
+/** Parses an address such as `alice@example.com`, using `readDomain` for its domain. */
 export function readMailAddress(
   text: string,
   readDomain: (text: string) => IdentifierReading,
@@ -39,12 +39,12 @@ export function domainOf(address: string): string {
   return address.slice(address.lastIndexOf('@') + 1);
 }
 
-/** Where mail for an address ends up, as most servers have it: without what stands behind a `+`. */
+/** The mailbox that most servers deliver an address to: lower case, without a `+` suffix. */
 export function mailboxOf(address: string): string {
   return address.toLowerCase().replace(/\+.*@/, '@');
 }
 
-/** Whether two addresses are one to everybody but the strictest servers. */
+/** Compares addresses case-insensitively, as nearly all mail servers do. */
 export function isSameAddress(one: string, other: string): boolean {
   return one.toLowerCase() === other.toLowerCase();
 }

@@ -1,30 +1,30 @@
-// Which names the certificates above a leaf let it have (RFC 5280 §4.2.1.10). Every client refuses a
-// certificate for another name, so no such order may begin.
-// Invariant: whoever checks the chain, whatever they make of a wildcard, accepts what passes here.
-// Never here: reading them from a certificate (server/ca/chain-limits.ts).
+// Checks names against the name constraints of a CA's chain (RFC 5280 §4.2.1.10). Clients reject a
+// certificate that violates them, so such orders are rejected up front. The constraints are parsed
+// in server/ca/chain-limits.ts.
+// Invariant: every verifier accepts a name that passes here, however it treats wildcards.
 
 import type { Identifier } from './identifier.ts';
 import { ipToBytes } from './ip-address.ts';
 import { covers, parseNetwork } from './ip-network.ts';
 import { domainOf } from './mail-address.ts';
 
-/** Types of names that have others below them. */
+/** The identifier types that can be constrained. */
 type Constrained = 'dns' | 'ip' | 'email';
 
 /**
- * By type of name: DNS names with all below them, networks such as `10.0.0.0/8`; and of mail an address,
- * a domain, or with a dot before it all domains below.
+ * Subtrees by type. DNS: a name with its subdomains. IP: a network such as `10.0.0.0/8`. Email: an
+ * address, a domain, or a leading dot for all subdomains.
  */
 export type Subtrees = { readonly [type in Constrained]?: readonly string[] };
 
-/** What one certificate says. */
+/** The constraints of one certificate. */
 export interface NameConstraints {
-  /** A type that is absent is not limited. */
+  /** A type that is absent is unconstrained. */
   readonly permitted: Subtrees;
   readonly excluded: Subtrees;
 }
 
-/** Why a CA below these certificates cannot certify a name; undefined when it can. */
+/** Why a chain with these constraints cannot certify a name; undefined if it can. */
 export function constraintAgainst(
   above: readonly NameConstraints[],
   name: Identifier,
@@ -35,7 +35,7 @@ export function constraintAgainst(
   );
 }
 
-/** What is allowed in place of a name that is not within all of these, such as `only "a.example"`. */
+/** Describes the first constraint that a name violates; undefined if there is none. */
 export function objectionTo(
   limits: readonly NameConstraints[],
   { type, value }: Identifier,
@@ -69,7 +69,7 @@ const mayReach: Relation = {
   email: (value, base) => base === '' || isOfDomain(value.toLowerCase(), base.toLowerCase()),
 };
 
-/** Without labels in front it is the base itself, unless that begins with a dot, as many write it. */
+/** Matches the base and its subdomains, or only subdomains if the base starts with a dot. */
 function isBelow(value: string, base: string): boolean {
   if (base === '') return true;
   return base.startsWith('.') ? value.endsWith(base) : value === base || value.endsWith(`.${base}`);
@@ -81,7 +81,7 @@ function isInNetwork(value: string, base: string): boolean {
   return network !== undefined && bytes !== undefined && covers(network, bytes);
 }
 
-/** Only a domain is told apart without its case. */
+/** Only the domain is compared case-insensitively. */
 function isOfDomain(address: string, base: string): boolean {
   if (base.includes('@')) {
     const domain = domainOf(base);
@@ -92,7 +92,7 @@ function isOfDomain(address: string, base: string): boolean {
   return wanted.startsWith('.') ? domain.endsWith(wanted) : domain === wanted;
 }
 
-/** The first few. */
+/** Quotes the first five and counts the rest. */
 function listed(bases: readonly string[]): string {
   const more = bases.length > 5 ? ` and ${bases.length - 5} more` : '';
   return (

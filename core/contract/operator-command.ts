@@ -1,21 +1,21 @@
-// What an operator can want of operators, and by what somebody proves to be one.
-// Invariant: credentials are hashes of 256 bits; no token comes in here. Never here: who may ask.
+// Commands that manage operators, and the proofs that authenticate them. The shell authorizes
+// callers. Invariant: credentials are 256-bit hashes; tokens never reach the core.
 
 import type { Role } from './role.ts';
 
 /**
- * What an operator wants of operators: see core/operators/operators.ts. `operator` is an id, or where
- * people ask a name; credentials are hashes of 256 bits, base64url.
+ * See core/operators/operators.ts. `operator` is an id, or a name in commands typed by people.
+ * Credentials are 256-bit hashes in base64url.
  */
 export type OperatorCommand =
   | { readonly kind: 'operators' }
   | {
       readonly kind: 'create-operator';
-      /** The id it is to have. */
+      /** The new operator's id. */
       readonly operator: string;
       readonly name: string;
       readonly role: Role;
-      /** Ids of CAs: he sees and revokes their certificates, and may do nothing else. */
+      /** Restricts the operator to viewing and revoking the certificates of these CAs. */
       readonly cas?: readonly string[];
       readonly credential: string;
       readonly certificate?: string;
@@ -26,36 +26,36 @@ export type OperatorCommand =
       readonly kind: 'change-operator';
       readonly operator: string;
       readonly role?: Role;
-      /** As above; none: those of all CAs, and all that his role may do. */
+      /** As above. An empty list removes the restriction. */
       readonly cas?: readonly string[];
       readonly credential?: string;
-      /** Empty: none any more. */
+      /** An empty string removes the certificate. */
       readonly certificate?: string;
     }
   | { readonly kind: 'disable-operator'; readonly operator: string }
   | { readonly kind: 'delete-operator'; readonly operator: string }
-  /** Ends all sessions of an operator, that which began at `sinceMs` included. */
+  /** Ends all sessions of an operator, including the one that began at `sinceMs`. */
   | { readonly kind: 'end-sessions'; readonly operator: string; readonly sinceMs: number }
   | {
       readonly kind: 'identify';
       readonly proof: OperatorProof;
-      /** Other nodes are not asked about a token that this one does not know. */
+      /** Do not sync with peers if the token is unknown. */
       readonly isHereOnly?: true;
     };
 
-/** By what somebody wants to be an operator; the shell has found it to be genuine. */
+/** A credential that a caller has presented. The shell has already checked its authenticity. */
 export type OperatorProof =
   | { readonly kind: 'token'; readonly operator: string; readonly credential: string }
   | {
       readonly kind: 'session';
       readonly operator: string;
-      /** The beginning of the hash of the token with which it began. */
+      /** A prefix of the hash of the token that opened the session. */
       readonly mark: string;
       readonly sinceMs: number;
     }
   | {
       readonly kind: 'certificate';
       readonly certificate: string;
-      /** Its serial number, as certificates of ours are known by. */
+      /** Its serial number, in the form of a certificate record's id. */
       readonly serial: string;
     };

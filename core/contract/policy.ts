@@ -1,5 +1,5 @@
-// What the operator decided, in the form the core uses it. Invariant: plain data, replaced as a
-// whole when the configuration is reloaded. Never here: parsing, defaults, file names.
+// The configuration in the form that the core uses. The shell parses it and applies defaults.
+// Invariant: plain data, replaced as a whole when the configuration is reloaded.
 
 import type { AttestationPolicy } from './attestation.ts';
 import type { LogPolicy } from './log.ts';
@@ -10,38 +10,38 @@ import type { ChallengeType } from './validation.ts';
 
 export interface CaPolicy {
   readonly id: string;
-  /** The id of the configured CA that has got another key, of which this one is. */
+  /** For a successor issuer after a re-key: the id of the configured CA. */
   readonly heirOf?: string;
   /** PEM of everything after the leaf, and the same with the root at its end. */
   readonly chainPem: string;
   readonly fullChainPem: string;
   readonly rootPem: string;
-  /** The revocation list that the root has signed, in padded base64. */
+  /** The root's CRL, in padded base64. */
   readonly rootListDer?: string;
-  /** SHA-256 of the CA's own public keys (base64url): no leaf may have one. */
+  /** SHA-256 of the CA's own public keys (base64url), which no leaf may use. */
   readonly keyHashes: readonly string[];
   /** The key identifier its certificates name in authorityKeyIdentifier, unpadded base64url. */
   readonly keyId: string;
   readonly validityMs: number;
-  /** Its certificate, Unix ms. */
+  /** The validity period of its certificate, Unix ms. */
   readonly validFromMs: number;
   readonly validUntilMs: number;
   readonly crlNextUpdateMs: number;
-  /** The names that stand for it in CAA records (RFC 8659 §4.2); without any, none are looked up. */
+  /** Its issuer domain names in CAA records (RFC 8659 §4.2). If empty, CAA is not checked. */
   readonly caaIdentities: readonly string[];
-  /** What its certificate and those above it say about names. */
+  /** The name constraints of each certificate in its chain. */
   readonly nameConstraints: readonly NameConstraints[];
-  /** Whether they let it certify TLS servers at all. */
+  /** Whether the chain allows TLS server certificates. */
   readonly isForServers: boolean;
-  /** The same of mail addresses. */
+  /** Whether the chain allows S/MIME certificates. */
   readonly isForMail: boolean;
 }
 
-/** Whose mail addresses are certified (RFC 8823), and how often somebody is asked by mail. */
+/** Which email addresses may be certified (RFC 8823), and the limits on challenge emails. */
 export interface MailPolicy {
-  /** The sender of these mails. */
+  /** The sender of challenge emails. */
   readonly from: string;
-  /** Of all addresses, those at these domains. */
+  /** Only addresses at these domains are certified. */
   readonly domains: readonly string[];
   readonly mailsPerMailboxHour: number;
   readonly mailsPerAccountHour: number;
@@ -50,46 +50,45 @@ export interface MailPolicy {
 export interface Policy {
   /** Public URL without a trailing slash; every URL a client sees begins with it. */
   readonly baseUrl: string;
-  /** Those it had, under which clients still come. */
+  /** Former public URLs that clients may still use. */
   readonly formerBaseUrls: readonly string[];
   readonly cas: readonly [CaPolicy, ...CaPolicy[]];
   readonly challengeTypes: readonly ChallengeType[];
-  /** Who vouches for devices; absent: none can have a certificate. */
+  /** If absent, device attestation is disabled. */
   readonly attestation?: AttestationPolicy;
-  /** Absent: no mail address can have a certificate. */
+  /** If absent, email identifiers are disabled. */
   readonly mail?: MailPolicy;
-  /** Whether an authorization can be good for all names below its own (RFC 9444). */
+  /** Whether an authorization can cover subdomains (RFC 9444). */
   readonly allowsSubdomains?: boolean;
-  /** What orders that are renewed without being asked may ask for (RFC 8739); absent: there are none. */
+  /** The limits for STAR orders (RFC 8739). If absent, they are disabled. */
   readonly autoRenewal?: { readonly minLifetimeMs: number; readonly maxDurationMs: number };
   readonly orderExpiryMs: number;
   readonly authorizationExpiryMs: number;
-  /** For how long a challenge that fails is tried again (RFC 8555 §8.2). */
+  /** For how long a failing challenge is retried (RFC 8555 §8.2). */
   readonly validationRetryMs: number;
   readonly externalAccountRequired: boolean;
-  /** External account keys (RFC 8555 §7.3.4) by kid. */
+  /** EAB keys (RFC 8555 §7.3.4) by key ID. */
   readonly eabKeys: ReadonlyMap<string, Uint8Array>;
-  /** Those of them that may bind any number of accounts. */
+  /** The EAB keys that may bind any number of accounts. */
   readonly sharedEabKeys?: ReadonlySet<string>;
-  /** How soon clients should ask again when to renew (RFC 9773 §4.3). */
+  /** Retry-After for renewal information (RFC 9773 §4.3). */
   readonly renewalRetryAfterSecs: number;
   readonly renewalExplanationUrl?: string;
   readonly termsOfServiceUrl?: string;
   readonly websiteUrl?: string;
-  /** The issuance log; absent: there is none. */
+  /** If absent, the issuance log is disabled. */
   readonly log?: LogPolicy;
-  /** What clients may choose from, by name. */
   readonly profiles?: ReadonlyMap<string, Profile>;
-  /** Which names are ordered, and how much; absent: whatever the CAs can certify. */
+  /** Name policy and rate limits. If absent, only the CAs' own constraints apply. */
   readonly rules?: OrderRules;
 }
 
-/** The CA that issues where nobody chose one. */
+/** The CA that issues if no profile selects another. */
 export function issuingCa(policy: Policy): CaPolicy {
   return policy.cas[0];
 }
 
-/** The default CA as it is configured; addresses without an id are in its certificates. */
+/** The default CA with its original key. Its certificates have the URLs without a CA id. */
 export function defaultCa(policy: Policy): CaPolicy {
   return policy.cas.find(({ heirOf }) => heirOf === undefined) ?? policy.cas[0];
 }

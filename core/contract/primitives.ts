@@ -1,7 +1,7 @@
-// The pure functions the core does not carry itself: hashing, MACs, signature verification and
-// reading of X.509 structures. They are handed in as a table so that production uses node:crypto
-// and the simulator a cheap stand-in. Invariant: every function here is a deterministic function
-// of its arguments. Never here: signing, key generation, randomness, anything that waits.
+// Pure functions that are injected into the core: hashing, MACs, signature verification and X.509
+// parsing. Production uses node:crypto, and the simulator a cheap substitute.
+// Invariant: every function is synchronous and deterministic, so there is no signing, key
+// generation or randomness here.
 
 import type { Reading } from '../lib/json.ts';
 import type { AttestationQuestion, AttestedKey } from './attestation.ts';
@@ -11,7 +11,7 @@ import type { Identifier } from './identifier.ts';
 /** A public key as a JSON Web Key (RFC 7517); only public members are ever kept. */
 export type Jwk = { readonly [member: string]: string };
 
-/** What a usable public key amounts to. */
+/** A validated public key. */
 export interface KeyFacts {
   /** RFC 7638 thumbprint over the required members only: SHA-256, unpadded base64url. */
   readonly thumbprint: string;
@@ -21,7 +21,7 @@ export interface KeyFacts {
   readonly jwk: Jwk;
 }
 
-/** What a certificate request asks for, after its signature and key were found good. */
+/** The contents of a CSR whose signature and key have been checked. */
 export interface CsrFacts {
   /** CN (when it is a name) and all SAN entries: canonical, without duplicates, sorted. */
   readonly names: readonly Identifier[];
@@ -33,7 +33,7 @@ export interface CsrFacts {
   readonly keyType: string;
 }
 
-/** What is needed of a certificate that a client hands back (RFC 8555 §7.6), or a peer tells of. */
+/** The parts needed to identify a certificate from a client (RFC 8555 §7.6) or a peer. */
 export interface CertificateFacts {
   /** Serial number in lower-case hexadecimal, two digits a byte, no leading zero byte. */
   readonly serial: string;
@@ -53,11 +53,11 @@ export interface Primitives {
     data: Uint8Array | string,
   ): Uint8Array;
   /**
-   * Seals a secret that is to stand in a record: encrypted and authenticated under a key of 32
-   * bytes and a context. Equal arguments give equal bytes.
+   * Seals a secret for storage in a record, with authenticated encryption under a 32-byte key and a
+   * context. It is deterministic.
    */
   seal(key: Uint8Array, context: string, content: Uint8Array): Uint8Array;
-  /** What was sealed, or undefined when it was not sealed so. */
+  /** Opens a sealed secret; undefined if the key, the context or the data is wrong. */
   unseal(key: Uint8Array, context: string, sealed: Uint8Array): Uint8Array | undefined;
   /** Checks a JWK (members, point on curve, RSA size 2048…8192, ML-DSA length) and describes it. */
   readKey(jwk: unknown): Reading<KeyFacts>;
@@ -67,12 +67,12 @@ export interface Primitives {
    */
   verify(alg: string, jwk: Jwk, message: string, signature: Uint8Array): boolean;
   /**
-   * Reads a DER PKCS#10 request (RFC 2986): signature, key strength, names. `devices` are those of its
-   * order: it need not name them, and counts as if it did.
+   * Parses a DER PKCS#10 request (RFC 2986) and checks its signature, key strength and names.
+   * `devices` are its order's device identifiers, which count as named even if the CSR omits them.
    */
   readCsr(der: Uint8Array, devices?: readonly DeviceName[]): Reading<CsrFacts>;
-  /** Reads a DER certificate far enough to find it again. */
+  /** Parses just enough of a DER certificate to look it up. */
   readCertificate(der: Uint8Array): Reading<CertificateFacts>;
-  /** Finds out whether somebody who is trusted vouches for a device, and for which key in it. */
+  /** Verifies a device attestation against the trust anchors, and returns the attested key. */
   readAttestation(question: AttestationQuestion): Reading<AttestedKey>;
 }

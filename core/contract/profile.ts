@@ -1,24 +1,22 @@
-// What a client can choose beyond names (draft-ietf-acme-profiles): kinds of certificates by name.
-// Invariant: everything a profile says about a certificate is in its terms, which are written into
-// the order; so a profile can change, and every node still makes the certificate that was
-// ordered. Never here: X.509, who chooses (core/acme/profile.ts).
+// Named certificate profiles (draft-ietf-acme-profiles). core/acme/profile.ts selects one.
+// Invariant: everything a profile says about a certificate is in its terms, which are copied into
+// the order. So even if the profile changes, every node issues the certificate that was ordered.
 
 import type { CertificateTerms } from './issuance.ts';
 
 /**
- * Reserved for Merkle Tree certificates: no configuration may have a profile of this name. Whoever
- * issues these puts a profile under it into `Policy.profiles`, and finds its orders by
- * `made.profile` where core/acme/issue.ts has a certificate made.
+ * Reserved for Merkle Tree Certificates, so a config file cannot define a profile of this name. The
+ * server adds it to `Policy.profiles` when it offers them.
  */
 export const MTC_PROFILE = 'mtc';
 
 export interface Profile {
-  /** What the directory tells people. */
+  /** The description in the directory. */
   readonly description: string;
   readonly terms: CertificateTerms;
-  /** `dns:` or `ip:` and a regular expression, one of which has to match all of a name; empty: any. */
+  /** `dns:` or `ip:` plus a regular expression. One must match the whole name, unless empty. */
   readonly allowedIdentifiers: readonly string[];
-  /** Who may choose it: key identifiers of external accounts, and ids of accounts. Both empty: all. */
+  /** The EAB key IDs and account ids that may use it. If both are empty, any account may. */
   readonly allowedBindings: readonly string[];
   readonly allowedAccounts: readonly string[];
 }

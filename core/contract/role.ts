@@ -1,5 +1,5 @@
-// What operators may do, as a ladder: each role may do all that those before it may.
-// Invariant: names are stored in records and never change.
+// Operator roles in ascending order: each includes the rights of those before it.
+// Invariant: the names are stored in records and never change.
 
 export const ROLES = ['auditor', 'ca_ra', 'ca_operations', 'administrator'] as const;
 export type Role = (typeof ROLES)[number];
@@ -8,14 +8,14 @@ export function isRole(text: unknown): text is Role {
   return ROLES.some((role) => role === text);
 }
 
-/** Whether `role` may do what takes at least `least`. */
+/** Whether `role` includes the rights of `least`. */
 export function mayAct(role: Role, least: Role): boolean {
   return ROLES.indexOf(role) >= ROLES.indexOf(least);
 }
 
 /**
- * Whether somebody who is limited to some CAs may see and revoke what `ca` has issued. A CA that was
- * given another key goes on under its id, a dot and a tag.
+ * Whether an operator restricted to `cas` may view and revoke certificates issued by `ca`. The id
+ * of a re-keyed CA is the original id, a dot and a tag.
  */
 export function isWithin(cas: readonly string[] | undefined, ca: string): boolean {
   return cas === undefined || cas.includes(ca.split('.', 1)[0]!);

@@ -1,24 +1,24 @@
-// What accounts may order, and how much of it: by default, by external account key and by account.
-// Invariant: plain data. Never here: which rules count for whom (core/acme/rules.ts).
+// Name policy and rate limits as plain data: global, per EAB key and per account.
+// core/acme/rules.ts decides which ones apply.
 
 import type { Subtrees } from './name-constraints.ts';
 
 export interface Rules {
-  /** Names that may be ordered. Absent: wider rules say it, or all may. */
+  /** The allowed names. If absent, less specific rules apply, or else all are allowed. */
   readonly permitted?: Subtrees;
-  /** Names that may not, whatever is permitted here or elsewhere. */
+  /** The denied names. They override `permitted` at every level. */
   readonly excluded: Subtrees;
-  /** Orders of one account. Absent: wider rules say it, or there is no limit. */
+  /** Per account. If absent, less specific rules apply, or else there is no limit. */
   readonly ordersPerHour?: number;
 }
 
-/** What counts for all, and what for some. */
+/** The global rules, with their overrides. */
 export interface OrderRules extends Rules {
-  /** By key identifier of the external account. */
+  /** By EAB key ID. */
   readonly bindings: ReadonlyMap<string, Rules>;
-  /** By id. */
+  /** By account id. */
   readonly accounts: ReadonlyMap<string, Rules>;
-  /** Orders for one name, of whatever account. */
+  /** Orders for one name, across all accounts. */
   readonly nameOrdersPerHour?: number;
   /** Orders and new accounts from one address. */
   readonly clientOrdersPerHour?: number;

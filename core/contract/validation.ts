@@ -1,10 +1,10 @@
-// What the core asks of a validator and what it gets back (RFC 8555 §8, RFC 8737, RFC 8738,
-// RFC 8659). Invariant: plain data both ways, so a real prober, a simulated internet and a
-// recording are interchangeable.
+// The core's requests to a validator, and their results (RFC 8555 §8, RFC 8737, RFC 8738, RFC
+// 8659).
+// Invariant: both are plain data, so real, simulated and recorded validators are interchangeable.
 
 import type { Identifier } from './identifier.ts';
 
-/** What a validator probes, and operators choose from. */
+/** The challenges that a validator checks over the network, and that operators can enable. */
 export const CHALLENGE_TYPES = [
   'http-01',
   'dns-01',
@@ -14,16 +14,16 @@ export const CHALLENGE_TYPES = [
 ] as const;
 export type ChallengeType = (typeof CHALLENGE_TYPES)[number];
 
-/** What a validator does: it probes, or sends the mail that asks for an answer (RFC 8823). */
+/** Adds email-reply-00 (RFC 8823), for which the validator only sends the email. */
 export type AttemptedType = ChallengeType | 'email-reply-00';
 
 export const ATTEMPTED_TYPES: readonly AttemptedType[] = [...CHALLENGE_TYPES, 'email-reply-00'];
 
-/** What an authorization can offer: with the one whose proof comes with the client's answer. */
+/** Adds device-attest-01, which needs no validator: the client's response is the proof. */
 export type OfferedType = AttemptedType | 'device-attest-01';
 export const OFFERED_TYPES: readonly OfferedType[] = [...ATTEMPTED_TYPES, 'device-attest-01'];
 
-/** What is in the DNS speaks for a domain, what a host answers for that host alone. */
+/** DNS challenges prove control of a domain; the others only of a single host. */
 export function isForDomains(type: AttemptedType): boolean {
   return type.startsWith('dns-');
 }
@@ -33,7 +33,7 @@ export interface CaaQuestion {
   /** Without the `*.` of a wildcard. */
   readonly identifier: Identifier;
   readonly wildcard: boolean;
-  /** How control was shown, which `validationmethods` may ask for; absent when nobody knows. */
+  /** The challenge type used, for `validationmethods`; absent if it is unknown. */
   readonly type?: AttemptedType;
   /** The account URL, which `accounturi` names. */
   readonly accountUrl: string;
@@ -46,27 +46,27 @@ export interface ValidationRequest extends CaaQuestion {
   readonly token: string;
   /** `token || '.' || thumbprint` (RFC 8555 §8.1). */
   readonly keyAuthorization: string;
-  /** Under the former base URLs, which the client may still know; for names made of the URL. */
+  /** The account URL under former base URLs, for DNS names and records derived from the URL. */
   readonly formerAccountUrls?: readonly string[];
   /** For dns-persist-01. */
   readonly record?: WantedRecord;
-  /** For email-reply-00: the part of the token that goes by mail. */
+  /** For email-reply-00: the part of the token that is sent by email. */
   readonly mailToken?: string;
-  /** When the first attempt was asked for, on the node's monotonic clock. */
+  /** When the first attempt was requested, on the node's monotonic clock. */
   readonly sinceMonoMs: number;
-  /** How long to wait before this one. */
+  /** The delay before this attempt. */
   readonly afterMs: number;
 }
 
-/** What the TXT record of dns-persist-01 has to say: see core/acme/persistent-record.ts. */
+/** What a dns-persist-01 TXT record must contain: see core/acme/persistent-record.ts. */
 export interface WantedRecord {
-  /** At which it is: the name itself, or one above it. */
+  /** Where the record is: the name itself or a parent domain. */
   readonly domain: string;
-  /** Any of these stands for this CA. */
+  /** Any of these identifies this CA. */
   readonly issuers: readonly string[];
-  /** Thumbprints of the keys that the account has and had. */
+  /** Thumbprints of the account's current and former keys. */
   readonly thumbprints: readonly string[];
-  /** It has to speak for more than the name at which it is. */
+  /** The record must also cover wildcards and subdomains. */
   readonly isWide: boolean;
 }
 
@@ -83,13 +83,13 @@ export type ValidationFailure =
   | 'serverInternal';
 
 export type ValidationResult =
-  /** `untilMs`: what was found says itself when it ends. */
+  /** `untilMs`: the record's own expiry, if it has one. */
   | { readonly ok: true; readonly untilMs?: number }
   /** `detail` tells the client what was tried, where, and what came back. */
   | {
       readonly ok: false;
       readonly problem: ValidationFailure;
       readonly detail: string;
-      /** Another attempt may succeed: what was not there can still be on its way. */
+      /** A retry may succeed, because the client's response may still be propagating. */
       readonly mayPass?: true;
     };

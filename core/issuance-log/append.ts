@@ -1,7 +1,6 @@
-// A chosen batch becomes part of the log in this node's database: its tiles, where each certificate
-// stands, and the batch itself.
-// Invariant: all of it is written in one transaction with the votes after it, so a log that was
-// broken off anywhere goes on as it is.
+// Appends a chosen batch to this node's log: its tiles, each certificate's index, and the batch.
+// Invariant: all of it is written in one transaction with the acceptor state that follows it, so
+// the log is consistent after a crash at any point.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { toBase64 } from '../lib/bytes.ts';
@@ -18,7 +17,7 @@ import { grown, subtreeHash, type Tiles } from './tiles.ts';
 import { entryHash } from './tree-hash.ts';
 import type { Batch } from './votes.ts';
 
-/** The tiles as this transaction has them. */
+/** The tiles as this transaction sees them. */
 export function tilesOf(tx: Transaction, log: string): Tiles {
   const read = (level: number, index: number): Uint8Array => {
     const { kind, id } = tileKey(log, level, index);
@@ -27,7 +26,7 @@ export function tilesOf(tx: Transaction, log: string): Tiles {
   return { sha256: tx.primitives.sha256, read };
 }
 
-/** Writes a batch; `before`: the hash of the log up to there. Returns that of the longer log. */
+/** Appends a batch to the log whose root hash is `before`. Returns the new root hash. */
 export function append(
   tx: Transaction,
   log: string,

@@ -1,7 +1,6 @@
-// What the log may lack, by name: all that was written or came since the start, and what a walk through
-// the database finds from before.
-// Invariant: bounded; what there is no room for is found by another walk. Never here: whether the log
-// has it, which only the database says.
+// The names of entries that may be missing from the log: everything written or merged since
+// startup, and older ones found by a scan. Only the database knows whether the log has them.
+// Invariant: the size is bounded, and another scan finds whatever did not fit.
 
 import { LIMITS } from '../contract/limits.ts';
 
@@ -10,7 +9,7 @@ export class Backlog {
   readonly #limit: number;
   #isIncomplete: boolean;
 
-  /** `isIncomplete`: the database has to be walked through in any case. */
+  /** `isIncomplete`: start by scanning the database. */
   constructor(limit: number, isIncomplete: boolean) {
     this.#limit = limit;
     this.#isIncomplete = isIncomplete;
@@ -20,17 +19,17 @@ export class Backlog {
     return this.#serials.size;
   }
 
-  /** No further page of a walk fits in. */
+  /** Another page of a scan would not fit. */
   get isFull(): boolean {
     return this.#serials.size + LIMITS.selectionPage > this.#limit;
   }
 
-  /** There is more in the database than is known here. */
+  /** The database has entries that are not listed here. */
   get isIncomplete(): boolean {
     return this.#isIncomplete;
   }
 
-  /** Says once whether the database has to be walked through. */
+  /** Returns whether a scan is needed, and clears the flag. */
   takeIncomplete(): boolean {
     const isIncomplete = this.#isIncomplete;
     this.#isIncomplete = false;
@@ -42,7 +41,7 @@ export class Backlog {
     else this.leaveOut();
   }
 
-  /** There was no room for something. */
+  /** Records that an entry did not fit. */
   leaveOut(): void {
     this.#isIncomplete = true;
   }
@@ -51,7 +50,7 @@ export class Backlog {
     this.#serials.delete(serial);
   }
 
-  /** The first ones, which came first. */
+  /** The oldest `count` names. */
   first(count: number): readonly string[] {
     const found: string[] = [];
     for (const serial of this.#serials) {

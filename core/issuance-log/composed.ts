@@ -1,7 +1,7 @@
-// What the log lacks, as the next batch: certificates that this node knows of, as many as there is
-// room for in the last tile, and who votes after it. Where only the voters are to change, an entry
-// that says nothing does it (MTC, Log Entries: any entry may).
-// Invariant: no certificate gets into the log twice, for whoever writes has all of it.
+// Composes the next batch: as many pending entries as fit in the last tile, and the voters for the
+// batch after it. If only the voters change, the batch holds a null entry (MTC, Log Entries: any
+// entry may be null).
+// Invariant: no certificate is logged twice, because the writer has the whole log.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
@@ -27,12 +27,12 @@ export function composed(
 ): Batch | undefined {
   const { size, backlog, orders, awaited, policy } = log;
   const nothing = loggedText({ serial: '', entry: nullEntry() });
-  // MTC, Issuance Logs: the first entry is one of these.
+  // MTC, Issuance Logs: the first entry is a null entry.
   const entries = size === 0 ? [nothing] : [];
   const most = roomAt(size);
   const room = most - entries.length;
-  // Orders get serial numbers by their places. While a former log has given the next ones, what needs none
-  // goes first.
+  // An order's serial number is derived from its index. While an earlier log has used the next
+  // serials, entries that do not need one go first.
   const start = size + entries.length;
   const isLate = takenFrom(tx, start, orders.first(room).length).size > 0;
   const taken = isLate ? takenFrom(tx, start, room) : new Set();
@@ -42,7 +42,7 @@ export function composed(
   const places = names.map((name) => placeKey(policy.id, name));
   tx.need([...places, ...names.map(keyOf)]);
   const idle: string[] = [];
-  // Beside them there may be entries that say nothing.
+  // Reserve space for null entries used as padding.
   let left = LIMITS.logBatchLength - most * nothing.length;
   for (const [at, serial] of names.entries()) {
     const isThere = tx.get(places[at]!.kind, places[at]!.id) !== undefined;
@@ -73,8 +73,8 @@ export function composed(
 }
 
 /**
- * Whether a certificate that is known here would get another entry than its own. It would count as
- * entered, and never be.
+ * Whether a batch has the wrong entry for a certificate that this node knows. The certificate would
+ * count as logged, and so would never get its real entry.
  */
 export function isFalse(tx: Transaction, { entries }: Batch): boolean {
   const logged = entries.map(readLogged).filter(({ serial }) => serial !== '');
@@ -85,7 +85,7 @@ export function isFalse(tx: Transaction, { entries }: Batch): boolean {
   });
 }
 
-/** Which of so many places from this one on go with a serial number that a certificate has already. */
+/** Which of the `count` indexes from `place` on map to a serial that is already in use. */
 function takenFrom(tx: Transaction, place: number, count: number): ReadonlySet<number> {
   const places = Array.from({ length: count }, (_, at) => place + at);
   tx.need(places.map((each) => keyOf(serialAt(each))));
@@ -100,18 +100,18 @@ function haveVotersChanged({ slot }: IssuanceLog, after: readonly string[]): boo
   return voters.length !== after.length || !voters.every((voter) => after.includes(voter));
 }
 
-/** Whether there may be something to write, as far as can be said without reading. */
+/** Whether there may be something to write, judging without a database read. */
 export function hasWork(log: IssuanceLog, node: string, membership: Members): boolean {
   return log.lacking > 0 || haveVotersChanged(log, votersAfter(log, node, membership));
 }
 
-/** The record that an entry is made of. */
+/** The record that an entry is built from. */
 function keyOf(name: string): RecordKey {
   const order = orderIn(name);
   return order === undefined ? { kind: 'certificate', id: name } : { kind: 'order', id: order };
 }
 
-/** Undefined for a record that comes again with its content, or whose order has come to its end. */
+/** Undefined if the certificate has not fully arrived yet, or the order no longer needs it. */
 function entryOf(tx: Transaction, name: string): Uint8Array | undefined {
   const { kind, id } = keyOf(name);
   const record = tx.get(kind, id);
@@ -120,12 +120,12 @@ function entryOf(tx: Transaction, name: string): Uint8Array | undefined {
     const isWanted = record?.fields['status'] === 'processing' && orderName(id, at!) === name;
     return isWanted ? fromBase64((value as { readonly entry: string }).entry) : undefined;
   }
-  // Of some certificates only an order is known that replaces them.
+  // The record may hold only the order that replaces the certificate.
   if (record?.fields['made'] === undefined) return undefined;
   return certificateEntry(tx.primitives.sha256, fromBase64(certificateSpec(record).der)!);
 }
 
-/** Members that vote already, or have shown that they keep the log. */
+/** This node, and the members that are already voters or are known to have a log replica. */
 function votersAfter(
   { slot, keepers }: IssuanceLog,
   node: string,

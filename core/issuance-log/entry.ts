@@ -1,8 +1,8 @@
-// One entry of the log (MTC, Log Entries). An ordinary certificate's entry says nothing but a hash, in
-// an extension: the draft's entries have neither our issuer nor a serial number. The hash is over the
-// part that is signed, since two sides of a partition may sign one certificate twice. The entry of a
-// Merkle Tree certificate is what the certificate says, with a hash of its key.
-// Invariant: one entry has one encoding, so a certificate's entry can be made again and compared.
+// Log entries (MTC, Log Entries). The entry of an ordinary certificate holds only a hash, in an
+// extension, because the draft's entries have neither our issuer nor a serial number. The hash
+// covers the TBSCertificate, since each side of a partition may sign the same certificate. The
+// entry of a Merkle Tree Certificate holds its contents, with a hash of its key.
+// Invariant: the encoding is canonical, so a certificate's entry can be rebuilt and compared.
 
 import { assert } from '../lib/assert.ts';
 import { concatBytes } from '../lib/bytes.ts';
@@ -24,14 +24,13 @@ export interface EntryExtension {
 
 const NO_BYTES = new Uint8Array(0);
 
-/** The entry of an ordinary certificate in DER, which has been read before. */
+/** The entry of an ordinary certificate. The DER must already have been validated. */
 export function certificateEntry(sha256: Sha256, der: Uint8Array): Uint8Array {
   const hash = sha256(signedPartOf(der));
   const extensions = [{ type: FORMAT.certificateHashExtension, data: hash }];
   return encodeEntry({ extensions, type: FORMAT.nullEntry, data: NO_BYTES });
 }
 
-/** An entry that says nothing. */
 export function nullEntry(): Uint8Array {
   return encodeEntry({ extensions: [], type: FORMAT.nullEntry, data: NO_BYTES });
 }
@@ -45,7 +44,7 @@ export function encodeExtensions(extensions: readonly EntryExtension[]): Uint8Ar
   return vector(2, ...extensions.flatMap(({ type, data }) => [uint(type, 2), vector(2, data)]));
 }
 
-/** Undefined for what is no entry, or one of a type that says what this version cannot read. */
+/** Undefined if the entry is malformed or of a type that this version does not know. */
 export function readEntry(bytes: Uint8Array): LogEntry | undefined {
   const fields = new FieldReader(bytes);
   const extensions = readExtensions(fields.vector(2));
@@ -56,7 +55,7 @@ export function readEntry(bytes: Uint8Array): LogEntry | undefined {
   return isKnown ? { extensions, type, data } : undefined;
 }
 
-/** MTC, Certification Authority Cosigners: a CA signs no entry with anything that it does not know. */
+/** MTC, Certification Authority Cosigners: a CA signs no entry with unknown types or extensions. */
 export function isSignable(bytes: Uint8Array): boolean {
   const entry = readEntry(bytes);
   return entry?.extensions.every(({ type }) => type === FORMAT.certificateHashExtension) === true;

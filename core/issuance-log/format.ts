@@ -1,11 +1,11 @@
-// What the texts about the log say and may still change: identifiers, lengths, types. The texts are
-// draft-ietf-plants-merkle-tree-certs as its editors had it in August 2026, after -05 (MTC below),
-// c2sp.org/mtc-tlog of July 2026, tlog-cosignature of April 2026 and tlog-tiles of June 2025.
-// Invariant: whoever follows a later text changes these lines and finds every place by them.
-// Never here: what does not change any more, such as how a tree is hashed (RFC 9162).
+// Constants from the log's draft specifications, which may still change: identifiers, lengths and
+// types. The sources are draft-ietf-plants-merkle-tree-certs (MTC; the editors' copy of August
+// 2026, after -05), c2sp.org/mtc-tlog of July 2026, tlog-cosignature of April 2026 and tlog-tiles
+// of June 2025. To follow a later revision, change these and review their uses. Stable definitions,
+// such as tree hashing (RFC 9162), are elsewhere.
 
 export const FORMAT = {
-  /** MTC, Issuance Logs: an index has 48 bits, and so has the end of an interval. */
+  /** MTC, Issuance Logs: an index has 48 bits, as does the end of an interval. */
   maxEntries: 281_474_976_710_655,
   /** mtc-tlog, Parameters: the hash is SHA-256. */
   hashBytes: 32,
@@ -17,17 +17,17 @@ export const FORMAT = {
   /** MTC, Log Entries: MTCLogEntryType. */
   nullEntry: 0,
   certificateEntry: 1,
-  /** MTCLogEntryExtensionType of an ordinary certificate's hash. Ours: MTC assigns none yet. */
+  /** MTCLogEntryExtensionType of an ordinary certificate's hash. Private: MTC assigns none yet. */
   certificateHashExtension: 0xff00,
 
   /** tlog-cosignature, Format: the type of ML-DSA-44 signatures, which is part of the key's id. */
   cosignatureType: 6,
 
-  /** MTC, Certificate Format: id-alg-mtcProof, until IANA has assigned it. */
+  /** MTC, Certificate Format: id-alg-mtcProof, provisional until IANA assigns it. */
   proofAlgorithm: '1.3.6.1.4.1.44363.47.0',
-  /** MTC, CA Identifiers: id-rdna-trustAnchorID, until then; its value is a UTF8String so long. */
+  /** MTC, CA Identifiers: id-rdna-trustAnchorID, provisional; until then it holds a UTF8String. */
   trustAnchorAttribute: '1.3.6.1.4.1.44363.47.1',
-  /** MTC, Representing CAs: id-pe-mtcCertificationAuthority, until then. */
+  /** MTC, Representing CAs: id-pe-mtcCertificationAuthority, provisional. */
   authorityExtension: '1.3.6.1.4.1.44363.47.2',
   /** mtc-tlog, Parameters: id-mtcTlogPrefixURL. */
   prefixUrlExtension: '1.3.6.1.4.1.64829.2.1',

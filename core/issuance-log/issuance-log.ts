@@ -1,7 +1,6 @@
-// What a node holds of the issuance log besides its rows: its part in the votes, what the log lacks,
-// what other nodes were asked, and when the next thing is due.
-// Invariant: everything here is lost with the process, but for `durable`, which is as the row of the
-// votes has it.
+// A node's in-memory state for the issuance log: its Paxos state, the backlog, requests in flight
+// and timers.
+// Invariant: all of it is lost with the process, except `durable`, which mirrors the votes row.
 
 import { LIMITS } from '../contract/limits.ts';
 import type { LogPolicy } from '../contract/log.ts';
@@ -13,67 +12,67 @@ import type { LoggedEntry } from './rows.ts';
 import type { Votes } from './votes.ts';
 import { startSlot, type WriteSlot } from './write-slot.ts';
 
-/** What has to survive: the row of the votes. */
+/** The acceptor state that must survive a restart: the votes row. */
 export interface DurableVotes {
   readonly votes: Votes;
-  /** The hash of the log before the place of the votes, in base64. */
+  /** The log's root hash before the index being voted on, in base64. */
   readonly head: string;
-  /** The highest epoch that was heard of. */
+  /** The highest epoch seen. */
   readonly epoch: number;
-  /** Under which id this database began to vote, and how often: as in the file beside the key. */
+  /** The id under which this database first voted, and its write count, as in the vote file. */
   readonly voter: string;
   readonly count: number;
-  /** The size of the log when this node went on alone, since the other voter was removed. */
+  /** The log size at which this node became the sole voter because the other was removed. */
   readonly left?: number;
 }
 
 export class IssuanceLog {
   policy: LogPolicy;
   readonly backlog: Backlog = new Backlog(LIMITS.logBacklog, true);
-  /** Orders whose certificates begin with an entry (`orderName`): they go first. */
+  /** MTC orders that need an entry, by `orderName`. They take priority. */
   readonly orders: Backlog = new Backlog(LIMITS.loggedOrders, false);
-  /** Those of them that are this node's: where the entry is, once it is there. */
+  /** Those that this node is issuing, with the index of the entry once it is logged. */
   readonly awaited: Map<string, number | undefined> = new Map();
-  /** Undefined until the rows were read after the start. */
+  /** Undefined until the rows are loaded at startup. */
   durable: DurableVotes | undefined;
   slot: WriteSlot | undefined;
   /** The epoch in which this process writes. */
   epoch = 0;
-  /** The size that was signed last, and whether the next one is being signed. */
+  /** The last size that was signed, and whether signing is in progress. */
   signed = 0;
   isSigning = false;
-  /** The log was so long when this node renewed its lease on the write slot. */
+  /** The log size when this node last renewed the writer lease. */
   renewedSize = 0;
-  /** The log may lack something, or this node its votes. */
+  /** There may be entries to write, or votes to recover. */
   isWanting = true;
-  /** Where the walk through the database goes on that looks for it; undefined: there is none. */
+  /** The cursor of the scan for unlogged certificates; undefined if no scan is running. */
   walkedTo: string | undefined;
-  /** What has to be looked through instead of all certificates. */
+  /** The ranges of new writes to scan instead of all certificates. */
   news: readonly RangeQuery[] = [];
-  /** When all were looked through the last time, Unix ms, and when it is noted next what is known. */
+  /** When the last full scan ran (Unix ms), and when the backlog is next saved. */
   walkedMs = 0;
   noteMonoMs = 0;
-  /** One thing is done at a time, or one would read what another is about to change. */
+  /** Only one job runs at a time, or one could read what another is about to change. */
   #isWorking = false;
   isDoubted = false;
-  /** What the others are being asked about the next batch. */
+  /** The catch-up round in flight for the next batch. */
   inquiry: Learner | undefined;
-  /** The greatest size that another node has spoken of. */
+  /** The largest log size that a peer has reported. */
   heardSize = 0;
-  /** Members that have answered: they keep this log, too. */
+  /** Members that are known to have a replica of this log. */
   readonly keepers: Set<string> = new Set();
-  /** Members that have answered last that they keep no log, or not this one. */
+  /** Members whose last response was that they have no log, or a different one. */
   readonly absent: Set<string> = new Set();
-  /** Members that keep a log of another name or key. */
+  /** Members whose log has a different name or key. */
   readonly others: Set<string> = new Set();
-  /** Members that have another log of the same name. */
+  /** Members whose log has the same name but conflicting entries. */
   readonly strangers: Set<string> = new Set();
-  /** Moments on the monotonic clock. */
+  /** Deadlines on the monotonic clock. */
   #nextMonoMs = 0;
   writeMonoMs = 0;
   signMonoMs = 0;
   askMonoMs = 0;
-  /** Until then this node writes nothing: it is about to stop. */
+  /** This node writes nothing until then, because it is shutting down. */
   awayMonoMs = 0;
   #patientMonoMs = 0;
 
@@ -88,13 +87,13 @@ export class IssuanceLog {
     this.signed = signed;
   }
 
-  /** This node has forgotten something, and so perhaps votes. */
+  /** This node has lost data, which may include votes. */
   doubt(): void {
     this.isDoubted = true;
     this.#nextMonoMs = 0;
   }
 
-  /** Another node has spoken of a log so long. */
+  /** A peer has reported a log of this size. */
   hearOf(size: number, monoMs: number): void {
     if (size <= Math.max(this.size, this.heardSize)) return;
     this.heardSize = size;
@@ -102,7 +101,9 @@ export class IssuanceLog {
     this.hurry(this.askMonoMs);
   }
 
-  /** After an inquiry in vain the next one waits: somebody may have spoken of what nobody has. */
+  /**
+   * Backs off after a fruitless catch-up round: a peer may have reported a size that no node has.
+   */
   concludeInquiry(isLonger: boolean, monoMs: number): void {
     this.inquiry = undefined;
     if (!isLonger) {
@@ -112,17 +113,17 @@ export class IssuanceLog {
     this.hurry(Math.max(this.askMonoMs, monoMs));
   }
 
-  /** The log is longer than what was signed, or an order waits for it, and nobody signs it yet. */
+  /** There are unsigned entries or waiting orders, and signing is not in progress. */
   get isUnsigned(): boolean {
     return this.signFrom !== this.size && !this.isSigning;
   }
 
-  /** From here on the log is to be signed in parts that certificates can name. */
+  /** The index from which subtrees must be signed for certificates to refer to. */
   get signFrom(): number {
     return Math.min(this.signed, ...[...this.awaited.values()].filter((at) => at !== undefined));
   }
 
-  /** When all that is due was done. `fromMonoMs`: nothing can be written before. */
+  /** Schedules the next job once no work is due. Nothing is written before `fromMonoMs`. */
   planNext(hasPeers: boolean, fromMonoMs: number): void {
     this.#isWorking = false;
     if (hasPeers && this.inquiry === undefined) this.hurry(this.askMonoMs);
@@ -130,7 +131,7 @@ export class IssuanceLog {
     if (this.isWanting) this.hurry(Math.max(this.writeMonoMs, fromMonoMs));
   }
 
-  /** Whether something is to be done now; says so once. */
+  /** Returns whether work is due, and if so marks it as started. */
   takeDue(monoMs: number): boolean {
     if (monoMs < this.nextMonoMs) return false;
     this.#nextMonoMs = Number.POSITIVE_INFINITY;
@@ -138,22 +139,21 @@ export class IssuanceLog {
     return true;
   }
 
-  /** When something is due next. */
   get nextMonoMs(): number {
     return this.#isWorking ? Number.POSITIVE_INFINITY : this.#nextMonoMs;
   }
 
-  /** A certificate was written, or came. */
+  /** A certificate was written or merged. */
   lacks(serial: string, monoMs: number): void {
     const wasFull = this.backlog.isFull;
     this.backlog.add(serial);
     this.isWanting = true;
-    // What there is no room for would have to be looked for in the whole database.
+    // Write now, because an overflow would require a scan of the whole database.
     if (this.backlog.isFull && !wasFull) this.writeMonoMs = Math.min(this.writeMonoMs, monoMs);
     this.hurry(this.writeMonoMs);
   }
 
-  /** An order was decided on that gets its certificate by an entry: at once. */
+  /** An MTC order was finalized, so its entry is due at once. */
   lacksOrder(name: string, monoMs: number): void {
     this.orders.add(name);
     this.isWanting = true;
@@ -161,7 +161,7 @@ export class IssuanceLog {
     this.hurry(monoMs);
   }
 
-  /** An order of this node waits for the log; `place`: where its entry is already. */
+  /** Makes an order of this node wait for the log. `place`: its index, if it is already logged. */
   awaitOrder(name: string, place: number | undefined, monoMs: number): void {
     if (this.awaited.size >= LIMITS.loggedOrders && !this.awaited.has(name)) {
       this.orders.leaveOut();
@@ -175,30 +175,30 @@ export class IssuanceLog {
     this.hurry(monoMs);
   }
 
-  /** Says once that there was no room for some orders, when there is much of it again. */
+  /** Returns true once if orders were dropped for lack of space and half of it is free again. */
   takeLeftOutOrders(): boolean {
     const most = Math.max(this.awaited.size, this.orders.size);
     return 2 * most <= LIMITS.loggedOrders && this.orders.takeIncomplete();
   }
 
-  /** How soon others are asked again what they have: somebody else may write. */
+  /** The interval between catch-up rounds, which find batches that other nodes have written. */
   get askPauseMs(): number {
     const { intervalMs } = this.policy;
     const isAwaited = [...this.awaited.values()].includes(undefined);
     return isAwaited ? Math.min(intervalMs, LIMITS.logRetryMs) : intervalMs;
   }
 
-  /** How much the log may lack, as far as this node remembers. */
+  /** The number of pending entries in memory. */
   get lacking(): number {
     return this.backlog.size + this.orders.size;
   }
 
-  /** How many entries the log has here, once it has begun. */
+  /** The number of entries in this replica. Only valid after `begin`. */
   get size(): number {
     return this.slot!.votes.place;
   }
 
-  /** A batch was appended at this place. */
+  /** A batch was appended at this index. */
   grown(place: number, entries: readonly LoggedEntry[], monoMs: number): void {
     entries.forEach(({ serial }, at) => {
       this.backlog.remove(serial);
@@ -212,14 +212,14 @@ export class IssuanceLog {
     this.hurry(monoMs);
   }
 
-  /** Somebody else has written in this epoch, or a later one. */
+  /** Another node has used this epoch or a later one. */
   outvoted(epoch: number, monoMs: number): void {
     this.epoch = Math.max(this.epoch, epoch) + 1;
     this.writeMonoMs = monoMs + LIMITS.logRetryMs;
     this.hurry(this.writeMonoMs);
   }
 
-  /** Something is due at this moment at the latest. */
+  /** Makes the next job due no later than this. */
   hurry(monoMs: number): void {
     this.#nextMonoMs = Math.min(this.#nextMonoMs, monoMs);
   }

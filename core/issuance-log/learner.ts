@@ -1,21 +1,21 @@
-// What the other nodes say of the next batch when this one may have missed its choice.
-// A batch is taken when a node has it in its log, a majority of the voters stands behind it, and more
-// nodes than behind any other. Who has accepted it or has it in its log does; this node itself would.
-// So a member that lies needs one that does not, unless all others are away or know less; where the log has
-// three voters or fewer it can then do what it could do by voting falsely.
-// Voters that were removed or have forgotten may have chosen it, and cannot say so. This node makes up for one
-// of them, and the others are counted for it: or those who are left, a majority, could wait for ever. Where
-// they are a bare majority, one witness is then enough.
-// Invariant: all who were asked have answered, or failed to.
+// The Paxos learner: finds out from peers which batch was chosen, if this node missed it. A batch
+// is learned if some node has it in its log, and a majority of the voters supports it, more than
+// any other batch. A voter supports a batch that it has accepted or logged, and this node counts as
+// a supporter. So a Byzantine member needs an honest one, unless all others are unreachable or
+// behind; with three voters or fewer it can then do no more than it could by voting falsely.
+// Voters that were removed or lost their votes may have chosen the batch but cannot say so. This
+// node makes up for one of them and the rest count as supporters, or the remaining majority could
+// wait forever. If it is a bare majority, one witness is then enough.
+// Invariant: there is no outcome until every peer that was asked has responded or failed to.
 
 import { type Batch, remembers } from './votes.ts';
 import type { WriteSlot } from './write-slot.ts';
 
-/** What a node says of the batch at a place. */
+/** A peer's reply about the batch at an index. */
 export type Word =
-  /** It is in its log. */
+  /** The peer has it in its log. */
   | { readonly digest: string; readonly batch: Batch; readonly hasForgotten?: undefined }
-  /** It has accepted this one, or none, and knows no more. */
+  /** The peer has only accepted this batch, or none. */
   | { readonly digest: string | null; readonly batch?: undefined; readonly hasForgotten?: boolean };
 
 interface Members {
@@ -23,7 +23,7 @@ interface Members {
   readonly removed: ReadonlySet<string>;
 }
 
-/** Whose word counts, and how many of them cannot give it any more. */
+/** The nodes whose replies count, and how many of them can no longer testify. */
 interface Witnesses {
   readonly judges: readonly string[];
   readonly lost: number;
@@ -43,7 +43,7 @@ export class Learner {
     return this.#open.size === 0;
   }
 
-  /** `word`: undefined when a node does not answer. */
+  /** `word` is undefined if the peer did not respond. */
   hear(from: string, word: Word | undefined): void {
     if (this.#open.delete(from) && word !== undefined) this.#words.set(from, word);
   }
@@ -54,7 +54,7 @@ export class Learner {
     return new Set(words.map(({ digest }) => digest)).size > 1;
   }
 
-  /** The batch that was chosen, if that is certain enough. `keepers`: members that keep this log. */
+  /** The chosen batch, if there is enough evidence. `keepers`: members with a log replica. */
   outcome(slot: WriteSlot, membership: Members, keepers: ReadonlySet<string>): Batch | undefined {
     const { judges, lost } = this.#witnesses(slot, membership, keepers);
     const behind = new Map<string, number>();
@@ -74,9 +74,9 @@ export class Learner {
   }
 
   /**
-   * The voters; of two the one that is left, when the other was removed or is this node, which has forgotten
-   * what it did; where most of them are gone or have forgotten it, all members who keep the log, but for
-   * those that know as little, such as nodes that have joined together.
+   * Normally the voters. Of two voters, the remaining one if the other was removed, or is this node
+   * and has lost its votes. If most voters are gone or have lost their votes: all members with a
+   * replica, except those that are equally far behind, such as nodes that joined together.
    */
   #witnesses(
     slot: WriteSlot,
@@ -103,9 +103,9 @@ export class Learner {
   }
 
   /**
-   * The voters that have forgotten what they did here. That makes fewer witnesses enough, so it counts only
-   * for one of them, from whom the rest then learn, and only when no voter is away that could contradict.
-   * No liar gains by saying it, for it then names no batch.
+   * The voters that have lost their votes at this index. This lowers the number of witnesses
+   * needed, so it applies only if this node is one of them (the rest then learn from it) and every
+   * voter has responded. A Byzantine node gains nothing by claiming it, as it then names no batch.
    */
   #whoForgot({ node, votes }: WriteSlot, members: Members['members']): readonly string[] {
     if (remembers(votes) || !votes.voters.includes(node)) return [];

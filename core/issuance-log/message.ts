@@ -1,6 +1,6 @@
-// What nodes ask each other about the log, and how they answer: votes, and batches that are chosen.
-// Invariant: what is read here is sound down to the last member and bounded; a ballot is always the
-// sender's own.
+// The issuance log's wire messages: votes, and requests for chosen batches.
+// Invariant: a parsed message is fully validated and bounded in size, and a request's ballot is
+// always the sender's own.
 
 import { LIMITS } from '../contract/limits.ts';
 import { fromBase64 } from '../lib/bytes.ts';
@@ -9,31 +9,33 @@ import { isSignable } from './entry.ts';
 import { FORMAT } from './format.ts';
 import type { Ballot, Batch, Question, Votes } from './votes.ts';
 
-/** Where the asker stands: nobody votes with, or learns from, a node whose log is another. */
+/** The sender's position. Nodes never vote with, or learn from, a node whose log differs. */
 interface Standing {
   readonly log: string;
   readonly place: number;
-  /** The hash of the log up to this place, in base64. */
+  /** The log's root hash up to this index, in base64. */
   readonly head: string;
 }
 
 export type LogQuestion = Standing &
   (
     | { readonly kind: 'vote'; readonly question: Question }
-    /** What was chosen at this place? `have`: the digest of the batch that the asker would guess. */
+    /**
+     * Asks for the batch chosen at this index. `have`: the digest of the sender's accepted batch.
+     */
     | { readonly kind: 'learn'; readonly have: string | null }
   );
 
 export interface LogAnswer {
-  /** How many entries the log has there; null: there is none, or another one. */
+  /** The responder's log size; null if it has no log or a different one. */
   readonly size: number | null;
-  /** Up to the place of the question the log has other entries there. */
+  /** The responder has different entries before the requested index. */
   readonly isFork: boolean;
-  /** Who asks what was chosen is told them only by a node at that place that may have forgotten some. */
+  /** For `learn`, set only by a node at that index that may have lost votes. */
   readonly votes: Votes | null;
-  /** `same`: it is the one that the asker has. */
+  /** `same`: the batch that the requester already has. */
   readonly batch: Batch | 'same' | null;
-  /** The digest of what a voter at the same place has accepted. */
+  /** The digest of the batch that a voter at the same index has accepted. */
   readonly accepted: string | null;
 }
 
@@ -46,7 +48,7 @@ export const NO_ANSWER: LogAnswer = {
 };
 
 const NAME = /^[A-Za-z0-9_-]{1,64}$/;
-/** What an entry stands for, as `LoggedEntry` has it, and the entry itself. */
+/** The entry's name, as in `LoggedEntry`, followed by the entry itself. */
 const ENTRY = /^(?:(?:[0-9a-f]{2}){0,20}|order:[\x21-\x7e]{1,200}) [A-Za-z0-9+/]+={0,2}$/;
 
 export function questionToJson(asked: LogQuestion): Json {
@@ -59,7 +61,7 @@ export function questionToJson(asked: LogQuestion): Json {
   return { log, place, head, kind, epoch: ballot.epoch, ...batch };
 }
 
-/** Undefined for what is no question. */
+/** Undefined if the request is malformed. */
 export function readQuestion(json: Json, from: string): LogQuestion | undefined {
   if (!isJsonObject(json)) return undefined;
   const { log, place, head, kind, have = null, epoch, batch } = json;
@@ -82,7 +84,7 @@ export function answerToJson({ size, isFork, votes, batch, accepted }: LogAnswer
   return { size, isFork, votes: votes && votesToJson(votes), batch: said, accepted };
 }
 
-/** The answer to a question, or undefined when it is none. */
+/** Undefined if the response is malformed. */
 export function readAnswer(json: Json, { place }: LogQuestion): LogAnswer | undefined {
   if (!isJsonObject(json)) return undefined;
   const { size, isFork, votes, batch, accepted } = json;
@@ -98,7 +100,7 @@ function batchToJson({ entries, voters }: Batch): JsonObject {
   return { entries, voters };
 }
 
-/** A batch fits into the tile in which it begins. */
+/** A batch must fit in the tile in which it begins. */
 function readBatch(json: Json | undefined, place: number): Batch | undefined {
   if (!isJsonObject(json)) return undefined;
   const { entries, voters } = json;
@@ -109,7 +111,7 @@ function readBatch(json: Json | undefined, place: number): Batch | undefined {
   return { entries, voters };
 }
 
-/** How many entries a batch at this place can have. */
+/** The maximum number of entries in a batch at this index. */
 export function roomAt(place: number): number {
   return FORMAT.tileWidth - (place % FORMAT.tileWidth);
 }
@@ -119,7 +121,7 @@ function votesToJson({ place, promised, accepted, forgottenFrom }: Votes): JsonO
   return { place, promised: promised && { ...promised }, accepted: own, forgottenFrom };
 }
 
-/** Votes as `votesToJson` has them; who else votes nobody takes from a voter. */
+/** The inverse of `votesToJson`. The list of voters is never taken from a peer. */
 function readVotes(json: Json | undefined): Votes | undefined {
   if (!isJsonObject(json)) return undefined;
   const { place, promised, accepted, forgottenFrom } = json;

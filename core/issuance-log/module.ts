@@ -88,7 +88,7 @@ function committed(node: Context, { records, metadata, isMerge }: Commit): void 
   if (log === undefined) return;
   for (const { kind, id } of records) if (kind === 'certificate') log.lacks(id, node.now.monoMs);
   if (!isMerge) return;
-  // A peer has writes of an earlier process of ours that this database lacks, so its votes are stale too.
+  // A peer has writes of an earlier incarnation that we lack, so our votes are stale too.
   const own = `replica/seen/${node.options.node}.`;
   for (const name of metadata.keys()) if (name.startsWith(own)) log.doubt();
 }

@@ -1,7 +1,6 @@
-// What nodes say to each other about the log: questions go out, those of others are answered, and
-// answers are taken in.
-// Invariant: a vote is on disk before it is told; nobody votes with a node whose log has other
-// entries; an answer is taken for no other question than its own.
+// Sends the issuance log's requests, responds to those of peers, and processes their responses.
+// Invariant: a vote is on disk before it is sent, nodes with conflicting entries never vote
+// together, and a response applies only to its own request.
 
 import type { Transaction } from '../contract/akamu.ts';
 import type { InputOf } from '../contract/input.ts';
@@ -30,7 +29,7 @@ function ask(tx: Transaction, cluster: Gossip, to: string, question: LogQuestion
   tx.emit({ kind: 'poll', peer: to, url, question: questionToJson(question) });
 }
 
-/** Asks the voters that a step wants asked. */
+/** Sends the requests that a Paxos step has produced. */
 export function askVoters(
   tx: Transaction,
   cluster: Gossip,
@@ -47,8 +46,8 @@ export function askVoters(
 }
 
 /**
- * Asks all members that can be reached what was chosen at the place of this node: now and then, and at
- * once when somebody has spoken of a longer log.
+ * Asks all reachable members which batch was chosen at this node's index. Runs periodically, and at
+ * once when a peer reports a longer log.
  */
 export function inquire(tx: Transaction, cluster: Gossip, log: IssuanceLog): void {
   const { votes, head } = log.durable!;
@@ -63,11 +62,11 @@ export function inquire(tx: Transaction, cluster: Gossip, log: IssuanceLog): voi
   }
   log.inquiry = peers.length === 0 ? undefined : new Learner(place, peers);
   log.askMonoMs = tx.now.monoMs + log.askPauseMs;
-  // Somebody may have joined or left.
+  // The membership may have changed.
   log.isWanting = true;
 }
 
-/** Answers a question; `wait`: once this node has caught up. */
+/** Responds to a request, or returns `wait` if this node must catch up first. */
 export function answerPoll(
   tx: Transaction,
   log: IssuanceLog | undefined,
@@ -103,12 +102,12 @@ export function answerPoll(
   return tell({ ...NO_ANSWER, size, votes: log.durable.votes });
 }
 
-/** The batch at an earlier place. */
+/** The response for an index that is already in this node's log. */
 function chosenAt(tx: Transaction, log: IssuanceLog, from: string, asked: LogQuestion): LogAnswer {
   const { size } = log;
   const { kind, id } = batchKey(log.policy.id, asked.place);
   const found = tx.get(kind, id);
-  // Where no batch begins here, the other node has other batches.
+  // If no batch begins here with that root hash, the peer's log has forked.
   if (found?.fields['before'] !== asked.head) return fork(tx, log, from);
   if (asked.kind !== 'learn') return { ...NO_ANSWER, size };
   const batch = found.fields as unknown as Batch;
@@ -116,7 +115,7 @@ function chosenAt(tx: Transaction, log: IssuanceLog, from: string, asked: LogQue
   return { ...NO_ANSWER, size, batch: isSame ? 'same' : batch };
 }
 
-/** Takes in an answer. */
+/** Processes a peer's response. */
 export function takeAnswer(
   tx: Transaction,
   cluster: Gossip,
@@ -150,7 +149,7 @@ export function takeAnswer(
   }
 }
 
-/** What a node says of the batch at the place where this one is. `have`: as it stood in the question. */
+/** A peer's reply about the batch at this node's index. `have` is from the request. */
 function wordOf(tx: Transaction, log: IssuanceLog, have: string | null, answer: LogAnswer): Word {
   const { batch, accepted, votes } = answer;
   if (batch === null)
@@ -161,7 +160,7 @@ function wordOf(tx: Transaction, log: IssuanceLog, have: string | null, answer: 
   return own && digestOf(tx, own) === have ? { digest: have, batch: own } : { digest: have };
 }
 
-/** A node that was asked has not answered. */
+/** A peer did not respond. */
 export function missAnswer(
   tx: Transaction,
   cluster: Gossip,
@@ -174,7 +173,7 @@ export function missAnswer(
   }
 }
 
-/** What a node says of the next batch; once all have said it, this one knows. */
+/** Records a peer's reply, and learns the next batch once all replies are in. */
 function hear(
   tx: Transaction,
   cluster: Gossip,
@@ -198,7 +197,7 @@ function hear(
   log.concludeInquiry(batch != null, tx.now.monoMs);
 }
 
-/** The other node was given another key or name of the log: said once for each. */
+/** Warns, once per peer, that its log has a different key or name. */
 function noteOther(tx: Transaction, { others }: IssuanceLog, peer: string): void {
   if (others.has(peer)) return;
   others.add(peer);
@@ -207,7 +206,7 @@ function noteOther(tx: Transaction, { others }: IssuanceLog, peer: string): void
   tx.log('warn', 'mtc', message, { peer });
 }
 
-/** The other node has other entries: said once for each. */
+/** Reports, once per peer, that it has conflicting entries. */
 function fork(tx: Transaction, log: IssuanceLog, peer: string): LogAnswer {
   if (!log.strangers.has(peer)) {
     log.strangers.add(peer);
@@ -216,7 +215,7 @@ function fork(tx: Transaction, log: IssuanceLog, peer: string): LogAnswer {
   return { ...NO_ANSWER, size: log.size, isFork: true };
 }
 
-/** Whether a question can be agreed to: no liar may use up the epochs, or keep a certificate out. */
+/** Stops a Byzantine peer from exhausting the epochs or keeping a certificate out of the log. */
 function isFair(tx: Transaction, { durable }: IssuanceLog, peer: string, asked: Question): boolean {
   if (asked.kind === 'recall') return true;
   if (asked.ballot.epoch > durable!.epoch + LIMITS.logEpochs) return false;

@@ -1,11 +1,11 @@
-// The TLS presentation language (RFC 8446 §3), as far as the log's structures need it: numbers in
-// network byte order, and vectors behind their lengths.
-// Invariant: what is read is in bounds, and a reader that has met its end says so instead of guessing.
+// The subset of the TLS presentation language (RFC 8446 §3) that the log needs: big-endian integers
+// and length-prefixed vectors.
+// Invariant: reads stay in bounds, and return undefined at the end of the input.
 
 import { assert } from '../lib/assert.ts';
 import { concatBytes } from '../lib/bytes.ts';
 
-/** A number of so many octets, at most six. */
+/** An unsigned integer of up to six bytes. */
 export function uint(value: number, octets: number): Uint8Array {
   assert(Number.isSafeInteger(value) && 0 <= value && value < 256 ** octets, 'the number fits');
   const bytes = new Uint8Array(octets);
@@ -15,13 +15,13 @@ export function uint(value: number, octets: number): Uint8Array {
   return bytes;
 }
 
-/** Octets behind their length, which takes so many octets itself. */
+/** The parts, prefixed with their total length in `lengthOctets` bytes. */
 export function vector(lengthOctets: number, ...parts: readonly Uint8Array[]): Uint8Array {
   const length = parts.reduce((sum, part) => sum + part.length, 0);
   return concatBytes(uint(length, lengthOctets), ...parts);
 }
 
-/** Reads fields one after the other; undefined once the octets do not hold what is asked for. */
+/** Reads consecutive fields. Methods return undefined if the input is too short. */
 export class FieldReader {
   readonly #bytes: Uint8Array;
   #offset = 0;
@@ -42,7 +42,7 @@ export class FieldReader {
     return octets;
   }
 
-  /** At most six octets: more would not be a safe number. */
+  /** At most six bytes, to stay a safe integer. */
   uint(octets: number): number | undefined {
     return this.octets(octets)?.reduce((sum, octet) => sum * 256 + octet, 0);
   }

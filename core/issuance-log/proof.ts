@@ -1,7 +1,6 @@
-// Proofs about the log, made and checked: that an entry is in a subtree, and that a subtree is part
-// of the log at some size (MTC, Subtree Inclusion Proofs and Subtree Consistency Proofs).
-// Invariant: checking needs nothing but the hash function and what is handed in, and follows the
-// draft step by step.
+// Builds and verifies inclusion and consistency proofs (MTC, Subtree Inclusion Proofs and Subtree
+// Consistency Proofs).
+// Invariant: verification needs only its arguments, and follows the draft step by step.
 
 import { assert } from '../lib/assert.ts';
 import { equalBytes } from '../lib/bytes.ts';
@@ -35,15 +34,15 @@ function proofWithin(tiles: Tiles, subtree: Interval, tree: Interval): Proof {
     proof.push(subtreeHash(tiles, other));
     if (isLeft) to = middle;
     else from = middle;
-    // A subtree on both sides goes on as what it has on the right.
+    // If the subtree spans both sides, continue with its right part.
     start = Math.max(start, from);
   }
-  // Whoever checks knows the hash of the subtree, but not that of a part of it.
+  // The verifier knows the subtree's hash, but not the hashes of its parts.
   if (start !== subtree.start) proof.push(subtreeHash(tiles, { start: from, end: to }));
   return proof.reverse();
 }
 
-/** The hash that the subtree must have if the proof is right; undefined if it cannot be. */
+/** The subtree hash that an inclusion proof implies; undefined if the proof is malformed. */
 export function hashFromInclusion(
   sha256: Sha256,
   { index, entry, subtree }: { index: number; entry: Uint8Array; subtree: Interval },
@@ -68,7 +67,7 @@ export function hashFromInclusion(
   return last === 0 ? hash : undefined;
 }
 
-/** Whether the proof shows that a subtree with this hash is part of the log with that one. */
+/** Verifies a proof that the subtree is part of the log. */
 export function isConsistent(
   sha256: Sha256,
   subtree: Interval & { readonly hash: Uint8Array },

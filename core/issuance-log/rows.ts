@@ -1,8 +1,8 @@
-// The log as it lies in the database of each node: tiles, batches, where each certificate stands,
-// the checkpoint that was signed last, and the node's votes. These are local records: kinds with a
-// dot in their name, which no node of any version takes from another or tells another of.
-// Invariant: rows of one place never change, but for tiles and the list of a tile's batches, which
-// grow; rows of two logs lie side by side.
+// The log's rows in each node's database: tiles, batches, each certificate's index, the latest
+// signed checkpoint, and the node's votes. They are local records (kinds with a dot in their name),
+// which no version replicates.
+// Invariant: the rows for an index never change, except that tiles and a tile's list of batches
+// grow. The rows of different logs coexist.
 
 import type { Selection } from '../crdt/columns.ts';
 import type { Record, RecordKey } from '../crdt/record.ts';
@@ -12,14 +12,14 @@ import { FORMAT } from './format.ts';
 
 type Fields = Record['fields'];
 
-/** Digits of a place: there are at most 2^48. */
+/** The digits in an index, which is at most 2^48. */
 const DIGITS = 15;
 
-/** What stands at one place of the log. */
+/** The contents of the log at one index. */
 export interface LoggedEntry {
   /**
-   * The certificate's serial number, as its record has it; empty: the entry stands for none. Of a Merkle
-   * Tree certificate, whose serial number follows from the place, the name of its order (`orderName`).
+   * The certificate's serial number, or empty for a null entry. For a Merkle Tree Certificate,
+   * whose serial is derived from the index, this is the name of its order (`orderName`).
    */
   readonly serial: string;
   readonly entry: Uint8Array;
@@ -29,7 +29,7 @@ export interface LoggedEntry {
 export interface Checkpoint {
   readonly size: number;
   readonly note: string;
-  /** By the clock of this node; older versions did not note it. */
+  /** By this node's clock. Older versions did not store it. */
   readonly atMs?: number;
 }
 
@@ -41,24 +41,24 @@ export function tileFields(hashes: Uint8Array): Fields {
   return { hashes: toBase64(hashes) };
 }
 
-/** The hashes of a tile, one after the other: as many as the log has by now. */
+/** The hashes that a tile has so far, concatenated. */
 export function tileHashes({ fields }: Pick<Record, 'fields'>): Uint8Array {
   return fromBase64(fields['hashes'] as string)!;
 }
 
-/** A batch, by its place: how many entries the log has before it. */
+/** A batch is keyed by the index of its first entry. */
 export function batchKey(log: string, place: number): RecordKey {
   return { kind: 'log.batch', id: `${log}/${padded(place)}` };
 }
 
-/** Some batches, beginning with the one at this place. */
+/** Selects up to `limit` batches, starting with the one at this index. */
 export function batchesFrom(log: string, place: number, limit: number): Selection {
-  // Whatever begins with the name of the log and a slash comes after that.
+  // All of this log's ids sort after its name and a slash.
   const afterId = place === 0 ? `${log}/` : batchKey(log, place - 1).id;
   return { kind: 'log.batch', afterId, limit };
 }
 
-/** What these batches have of a tile of level 0, by place. Each ends with its tile at the latest. */
+/** The entries of a level 0 tile in these batches, in order. No batch spans two tiles. */
 export function entriesOfTile(
   log: string,
   index: number,
@@ -69,7 +69,7 @@ export function entriesOfTile(
   return own.flatMap(({ fields }) => (fields['entries'] as readonly string[]).map(readLogged));
 }
 
-/** An entry as batches have it. */
+/** An entry as it is stored in a batch. */
 export function loggedText({ serial, entry }: LoggedEntry): string {
   return `${serial} ${toBase64(entry)}`;
 }
@@ -80,29 +80,29 @@ export function readLogged(text: string): LoggedEntry {
 }
 
 /**
- * How an entry names the order that gets its certificate by it. Two sides of a partition may decide on
- * two CSRs, and then there are two entries: `decidedAt` is the stamp of the CSR.
+ * The name of an MTC order's entry. Each side of a partition may accept a different CSR, which
+ * gives two entries, so the name includes the CSR's timestamp.
  */
 export function orderName(order: string, decidedAt: string): string {
   return `order:${order}:${decidedAt}`;
 }
 
-/** The id of that order; undefined for the name of a certificate. */
+/** The order id in such a name; undefined for a certificate's serial. */
 export function orderIn(name: string): string | undefined {
   return /^order:(.+):[^:]+$/.exec(name)?.[1];
 }
 
-/** The serial number of the certificate that an entry stands for; empty: it stands for none. */
+/** The serial number of an entry's certificate; empty for a null entry. */
 export function serialOf({ serial }: Pick<LoggedEntry, 'serial'>, place: number): string {
   return serial.startsWith('order:') ? serialAt(place) : serial;
 }
 
-/** MTC, Certificate Format: the number of the log, which is 1, and the place in 48 bits. */
+/** MTC, Certificate Format: the log number, which is 1, followed by the 48-bit index. */
 export function serialAt(place: number): string {
   return `0${(FORMAT.maxEntries + 1 + place).toString(16)}`;
 }
 
-/** Where a certificate stands, by its serial number, or by its order (`orderName`). */
+/** The row with a certificate's index, keyed by its serial number or its `orderName`. */
 export function placeKey(log: string, serial: string): RecordKey {
   return { kind: 'log.place', id: `${log}/${serial}` };
 }
@@ -111,12 +111,12 @@ export function placeOf({ fields }: Pick<Record, 'fields'>): number {
   return fields['place'] as number;
 }
 
-/** What this node has voted, and what belongs to it: see `DurableVotes`. */
+/** This node's acceptor state: see `DurableVotes`. */
 export function votesKey(log: string): RecordKey {
   return { kind: 'log.votes', id: log };
 }
 
-/** What this node knew of what the log lacks, and when: see walk.ts. */
+/** The saved backlog: see walk.ts. */
 export function knownKey(log: string): RecordKey {
   return { kind: 'log.known', id: log };
 }

@@ -1,7 +1,7 @@
-// The lease on the write slot of the log: one record for the cluster, watched and taken over like the
-// work on an order (cluster/leases.ts). It is renewed only by who gets the log to grow, so a holder
-// that reaches no majority loses it.
-// Invariant: it saves votes that get in each other's way, and decides nothing.
+// The log writer lease: one record for the cluster, watched and taken over like the lease on an
+// order (core/lease/leases.ts). It is renewed only when the log grows, so a holder without a
+// majority loses it.
+// Invariant: the lease only avoids competing proposals. Safety does not depend on it.
 
 import type { Transaction } from '../contract/akamu.ts';
 import type { RecordKey } from '../crdt/record.ts';
@@ -19,9 +19,9 @@ export function slotKey({ policy }: IssuanceLog): RecordKey {
 }
 
 /**
- * Whether this node may write. Where nobody has written for long, it also may if a client waits for an
- * order that it has made: that is one node, so they do not all begin at once. The only voter always may:
- * whoever else holds the slot is further on, and needs it there.
+ * Whether this node may write. If the holder has long been idle, the creator of a waiting order may
+ * too; that is a single node, so they do not all start at once. A sole voter always may: any other
+ * holder is further ahead and needs it to catch up.
  */
 export function holdsSlot(tx: Transaction, log: IssuanceLog): boolean {
   const { kind, id } = slotKey(log);

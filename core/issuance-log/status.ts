@@ -1,6 +1,6 @@
-// How the issuance log stands, for operators: how long it is here, who votes on what comes next, and
-// whether it goes on, with the reason in words if it does not.
-// Invariant: looking changes nothing. Never here: what was signed, which the database says.
+// The issuance log's status for operators: its size on this node, its voters, and why it is
+// stalled, if it is. Checkpoints are read from the database instead.
+// Invariant: reading the status changes nothing.
 
 import type { Context, Transaction } from '../contract/akamu.ts';
 import type { Result } from '../runtime/result.ts';
@@ -13,26 +13,26 @@ import { placeKey } from './rows.ts';
 import { isBeyondRecall } from './vote-file.ts';
 import { remembers } from './votes.ts';
 
-/** A node that decides with others what comes next in the log. */
+/** A node that votes on the next batch. */
 export interface Voter {
   readonly node: string;
-  /** Null where no member has this id. */
+  /** Null if no member has this id. */
   readonly url: string | null;
-  /** Whether its vote can be had now; if not, why. */
+  /** Whether it can vote now, and if not, why. */
   readonly votes: boolean;
   readonly reason: string | null;
 }
 
-/** As `log-status` is answered. */
+/** The result of `log-status`. */
 export interface LogStatus {
-  /** How many entries the log has here. */
+  /** The number of entries in this replica. */
   readonly size: number;
-  /** Certificates that this node knows, and the log has yet to take in. */
+  /** Certificates that this node knows of and that are not logged yet. */
   readonly waiting: number;
-  /** It has yet to look through what was issued before it started. */
+  /** The scan of certificates from before startup is still running. */
   readonly isCounting: boolean;
   readonly voters: readonly Voter[];
-  /** Why the log does not grow; null: it does as soon as something waits for it. */
+  /** Why the log is stalled; null if it is not. */
   readonly stopped: string | null;
 }
 
@@ -56,7 +56,7 @@ export function logStatus(tx: Transaction): Result<LogStatus> {
   });
 }
 
-/** Why the log does not grow, as far as can be said without reading; undefined: it does, or there is none. */
+/** Why the log is stalled, judging without a database read; undefined if it is not. */
 export function stoppedLog(node: Context): string | undefined {
   const [keeper, { unready }] = [logOf(node), node];
   if (keeper?.log.durable === undefined) return undefined;
@@ -64,7 +64,7 @@ export function stoppedLog(node: Context): string | undefined {
   return reasonToStop(voters.map((node) => voterOf(keeper, node, unready))) ?? undefined;
 }
 
-/** What came twice counts as waiting until the log is looked at again; so the first ones are. */
+/** The backlog can contain entries that are already logged, so check the first ones. */
 function countWaiting(tx: Transaction, log: IssuanceLog): number {
   const { backlog, orders, policy } = log;
   const first = [...orders.first(FORMAT.tileWidth), ...backlog.first(FORMAT.tileWidth)];

@@ -1,6 +1,6 @@
-// One step of this node in the votes, with what has to last of it.
-// Invariant: votes, and a batch that they lead to, are written in one transaction, before anything
-// that shows them; a step that lacks a row leaves no trace.
+// Runs one step of the Paxos state machine and persists its results.
+// Invariant: votes, and any batch that they choose, are written in one transaction before they are
+// revealed. A step that misses the cache has no effect.
 
 import type { Transaction } from '../contract/akamu.ts';
 import type { RecordKey } from '../crdt/record.ts';
@@ -13,12 +13,12 @@ import type { Ballot } from './votes.ts';
 import { noteKnown } from './walk.ts';
 import { type SlotEffect, type SlotInput, step } from './write-slot.ts';
 
-/** Whoever waits for the log to grow waits for this. */
+/** The key that is notified when the log grows. */
 export function growthKey({ policy }: IssuanceLog): RecordKey {
   return { kind: 'log.batch', id: policy.id };
 }
 
-/** Returns what others are to be asked or told. */
+/** Returns the effects, which include the messages to send. */
 export function advance(
   tx: Transaction,
   log: IssuanceLog,
@@ -32,7 +32,7 @@ export function advance(
     if (effect.kind !== 'append') continue;
     head = append(tx, log.policy.id, effect.place, effect.batch, head);
   }
-  // From here on nothing is lacking any more.
+  // There are no cache misses from here on, so memory may change.
   const left = input.kind === 'left' ? { left: after.votes.place } : {};
   if (after.votes !== durable.votes)
     keep(tx, log, { ...durable, ...left, votes: after.votes, head });
@@ -47,14 +47,14 @@ export function advance(
   return effects;
 }
 
-/** Has changed votes written. */
+/** Persists changed votes, and counts the write. */
 export function keep(tx: Transaction, log: IssuanceLog, next: DurableVotes): void {
   const { votes } = next;
   const epoch = Math.max(next.epoch, epochOf(votes.promised), epochOf(votes.accepted?.ballot));
   save(tx, log, { ...next, epoch, count: next.count + 1 });
 }
 
-/** Writes votes as they are, also beside the log's key. */
+/** Writes the votes to the database and to the vote file. */
 export function save(tx: Transaction, log: IssuanceLog, durable: DurableVotes): void {
   log.durable = durable;
   const { kind, id } = votesKey(log.policy.id);

@@ -1,6 +1,6 @@
 // Which intervals of a log are subtrees, and which two subtrees cover any other interval (MTC,
-// Subtrees). An interval has its start in it and its end not.
-// Invariant: indexes go up to 2^48, so nothing here uses operators that cut numbers to 32 bits.
+// Subtrees). Intervals are half-open.
+// Invariant: indexes go up to 2^48, so nothing here uses 32-bit operators.
 
 export interface Interval {
   readonly start: number;
@@ -19,8 +19,8 @@ export function isSubtree({ start, end }: Interval): boolean {
 }
 
 /**
- * Two neighbouring subtrees that hold the interval and end with it (MTC, Selecting Two Subtrees).
- * The first may begin earlier, by less than half its size.
+ * Two adjacent subtrees that cover the interval and end with it (MTC, Selecting Two Subtrees). The
+ * first may begin earlier, by less than half its size.
  */
 export function coveringSubtrees({ start, end }: Interval): readonly [Interval, Interval] {
   if (end - start <= 1) {
@@ -30,7 +30,7 @@ export function coveringSubtrees({ start, end }: Interval): readonly [Interval, 
     ];
   }
   const last = end - 1;
-  // The paths to the first and the last entry part above nodes of this size.
+  // The paths to the first and last entries diverge above nodes of this size.
   let size = 1;
   while (Math.floor(start / (2 * size)) !== Math.floor(last / (2 * size))) size *= 2;
   const middle = last - (last % size);
@@ -40,7 +40,7 @@ export function coveringSubtrees({ start, end }: Interval): readonly [Interval, 
   ];
 }
 
-/** The smallest power of two that is no less. */
+/** The smallest power of two that is at least `size`. */
 export function powerFrom(size: number): number {
   let power = 1;
   while (power < size) power *= 2;

@@ -1,16 +1,16 @@
-// The hashes of the log as tiles (c2sp.org/tlog-tiles). A tile of level 0 has the hashes of 256
-// entries; each hash of a level above stands for a full tile of the one below. What is between two
-// levels is hashed anew when it is needed.
+// Stores the log's hashes as tiles (c2sp.org/tlog-tiles). A level 0 tile has the hashes of 256
+// entries, and each hash on a higher level covers a full tile of the level below. The nodes in
+// between are recomputed when needed.
 //
-// Tiles are all that is kept of the tree. A longer log has longer tiles and new ones, and no hash in
-// a tile ever changes. So a store has one row for each tile, the longest version wins, and every
-// tree that the log ever was can still be read from it. An append reads at most one tile a level.
+// Tiles are all that is stored of the tree. As the log grows, tiles get longer and new ones are
+// added, but no hash ever changes. So the store has one row per tile, the longest version wins, and
+// every earlier tree can still be read. An append reads at most one tile per level.
 //
-// How a node drives it: `grown` says which tiles to persist with the batch. `read` may stop the
-// handler as `Transaction.get` does, if the tile is not in memory; nothing here minds running again.
+// `grown` returns the tiles to persist with a batch. `read` may throw on a cache miss, like
+// `Transaction.get`; everything here is safe to run again.
 //
-// Invariant: memory and cost of an append or a proof follow from the batch and the logarithm of the
-// log.
+// Invariant: an append or a proof costs time and memory in proportion to the batch size and the
+// logarithm of the log size.
 
 import { assert } from '../lib/assert.ts';
 import { FORMAT } from './format.ts';
@@ -21,7 +21,7 @@ const { hashBytes, tileWidth } = FORMAT;
 
 export interface Tiles {
   readonly sha256: Sha256;
-  /** The hashes of a tile that the log has, one after the other; later ones may follow. */
+  /** The concatenated hashes of an existing tile, possibly followed by later ones. */
   readonly read: (level: number, index: number) => Uint8Array;
 }
 
@@ -60,7 +60,7 @@ export function subtreeHash(tiles: Tiles, interval: Interval): Uint8Array {
   return nodeHash(tiles.sha256, fullHash(tiles, start, power / 2), right);
 }
 
-/** The hash of a subtree whose size is a power of two: its parts stand side by side in one tile. */
+/** The hash of a subtree whose size is a power of two. Its parts are adjacent in one tile. */
 function fullHash({ sha256, read }: Tiles, start: number, size: number): Uint8Array {
   let level = 0;
   let unit = 1;

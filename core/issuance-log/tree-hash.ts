@@ -1,6 +1,5 @@
-// How a Merkle Tree is hashed (RFC 9162 §2.1.1): entries and nodes begin with different bytes, so
-// that none can be taken for the other.
-// Invariant: the hash function is handed in and synchronous.
+// Merkle Tree hashing (RFC 9162 §2.1.1). Leaves and interior nodes have different prefix bytes, so
+// one cannot be mistaken for the other. The hash function is injected and synchronous.
 
 import type { Primitives } from '../contract/primitives.ts';
 import { FORMAT } from './format.ts';
@@ -9,10 +8,10 @@ export type Sha256 = Primitives['sha256'];
 
 const { hashBytes } = FORMAT;
 const NO_BYTES = new Uint8Array(0);
-/** Where nodes are put together, one after the other: an array for each would cost more. */
+/** A shared buffer for hashing interior nodes, which saves an allocation for each. */
 const NODE = new Uint8Array(1 + 2 * hashBytes).fill(1, 0, 1);
 
-/** What comes from outside must be this before it is hashed with others. */
+/** Untrusted input must pass this before it is hashed with other hashes. */
 export function isHash({ length }: Uint8Array): boolean {
   return length === hashBytes;
 }
@@ -33,7 +32,7 @@ export function nodeHash(sha256: Sha256, left: Uint8Array, right: Uint8Array): U
   return sha256(NODE);
 }
 
-/** The hash above so many neighbours, one after the other in `hashes`: a power of two of them. */
+/** The root hash of the concatenated `hashes`. Their number must be a power of two. */
 export function hashAbove(sha256: Sha256, hashes: Uint8Array): Uint8Array {
   const above = hashes.slice();
   for (let size = hashes.length; size > hashBytes; size /= 2) {

@@ -1,14 +1,14 @@
-// Trust anchor ids (draft-ietf-tls-trust-anchor-ids, §3): what CAs, logs and cosigners are called. An
-// id is an object identifier below 1.3.6.1.4.1, written without that: "32473.1".
-// Invariant: one id has one text and one binary form.
+// Trust anchor ids (draft-ietf-tls-trust-anchor-ids, §3), which name CAs, logs and cosigners. An id
+// is an OID relative to 1.3.6.1.4.1, such as "32473.1".
+// Invariant: each id has exactly one text form and one binary form.
 
 import { concatBytes } from '../lib/bytes.ts';
 
 const ENTERPRISES = '1.3.6.1.4.1.';
-/** Arcs fit a safe number, and ids the vector that holds them in a proof. */
+/** Arcs must be safe integers, and an id must fit its vector in a proof. */
 const ID = /^(?:0|[1-9]\d{0,9})(?:\.(?:0|[1-9]\d{0,9})){0,24}$/;
 
-/** An id written as such, or as a whole object identifier; undefined for anything else. */
+/** Parses an id in relative form or as a full OID; undefined if it is invalid. */
 export function readTrustAnchorId(text: string): string | undefined {
   const id = text.startsWith(ENTERPRISES) ? text.slice(ENTERPRISES.length) : text;
   return ID.test(id) ? id : undefined;
@@ -19,12 +19,12 @@ export function encodeTrustAnchorId(id: string): Uint8Array {
   return concatBytes(...id.split('.').map((arc) => base128(Number(arc))));
 }
 
-/** What an id is called in checkpoints and signatures (mtc-tlog, Representing Trust Anchor IDs). */
+/** An id's name in checkpoints and signatures (mtc-tlog, Representing Trust Anchor IDs). */
 export function nameOf(id: string): string {
   return `oid/${ENTERPRISES}${id}`;
 }
 
-/** MTC, Issuance Logs: what a log of a CA is called. */
+/** MTC, Issuance Logs: the id of one of a CA's logs. */
 export function logIdOf(ca: string, log: number): string {
   return `${ca}.0.${log}`;
 }

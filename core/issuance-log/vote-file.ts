@@ -1,13 +1,13 @@
-// The small file beside the log's key, which no restore of the database takes back: who votes there,
-// and how often the votes were written; and at which size of the log this node went on alone, if it did.
-// Where it and the database disagree, votes were lost.
-// Invariant: the database is written first and the file before anybody hears of a vote. So after a
-// crash the file may be a little behind, and is never ahead.
+// Rollback detection for Paxos acceptor state. The vote file is next to the log's key, so a
+// database restore does not rewind it. It holds the voter id, a count of writes and the log size at
+// which this node became the sole voter, if it did. A mismatch means that votes were lost.
+// Invariant: the database is written first, then the file, and only then is a vote sent. So after a
+// crash the file may be slightly behind, but never ahead.
 
 import type { DurableVotes } from './issuance-log.ts';
 import { remembers } from './votes.ts';
 
-/** Votes that one commit can hold: so far the file may be behind. */
+/** The most vote writes in one commit, and so how far the file may be behind. */
 const MAX_AT_ONCE = 64;
 
 type Written = Pick<DurableVotes, 'voter' | 'count' | 'left'>;
@@ -16,7 +16,7 @@ export function voteFileText({ voter, count, left }: Written): string {
   return `${voter}${left === undefined ? '' : `+${left}`} ${count}\n`;
 }
 
-/** Who votes, and how often the votes were written; NaN where the text says nothing of it. */
+/** Parses the vote file. `written` is NaN if the count is missing. */
 function readText(text = ''): {
   readonly owner: string | undefined;
   readonly written: number;
@@ -27,20 +27,22 @@ function readText(text = ''): {
   return { owner, written: Number(written), left: Number(left) };
 }
 
-/** Whether this node may have voted what its database does not know. `text`: without a file, none. */
+/**
+ * Whether this node may have cast votes that its database lacks. `text` is the vote file, if any.
+ */
 export function hasLostVotes(
   { voter, count }: Pick<DurableVotes, 'voter' | 'count'>,
   text: string | undefined,
 ): boolean {
   const { owner, written } = readText(text);
-  // Copied with the key from another node, it says nothing of this one.
+  // A file that was copied from another node with the key says nothing about this one.
   if (owner !== voter) return count > 0;
   return !(written <= count && count <= written + MAX_AT_ONCE);
 }
 
 /**
- * Whether the file has to catch up before there are more votes. Where it cannot be written, each start may
- * leave it one behind, until the votes would count as lost.
+ * Whether the file must be rewritten before any more votes. If it is not writable, each restart may
+ * leave it one further behind, until the votes would count as lost.
  */
 export function isFarBehind(
   { count }: Pick<DurableVotes, 'count'>,
@@ -50,8 +52,8 @@ export function isFarBehind(
 }
 
 /**
- * The count to go on with when votes are lost: more than there can ever have been. With less in the file,
- * the next old database that is put back would pass for the newest.
+ * The count to continue with after votes were lost: higher than any that can have been written.
+ * Otherwise the next old backup to be restored could pass for the latest.
  */
 export function countBeyond(
   { voter, count }: Pick<DurableVotes, 'voter' | 'count'>,
@@ -61,15 +63,15 @@ export function countBeyond(
   return owner === voter && written > count ? written + MAX_AT_ONCE : count;
 }
 
-/** Where this node went on alone the last time, also if its database is from before that. */
+/** The log size at which this node last became the sole voter, even if its database is older. */
 export function leftAt({ voter, left = -1 }: Written, text: string | undefined): number {
   const beside = readText(text);
   return beside.owner === voter ? Math.max(left, beside.left) : left;
 }
 
 /**
- * Whether nobody can tell how this node has voted: it went on alone here or later, and has forgotten that.
- * Then only the log of another node, which has followed it, leads on.
+ * Whether lost votes are unrecoverable, because this node was the sole voter at this index or
+ * later. It can then only continue from the log of another node that followed it.
  */
 export function isBeyondRecall({
   votes,

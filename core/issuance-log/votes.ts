@@ -1,11 +1,11 @@
-// What a voter of the log remembers, and how it votes: Paxos, once for each batch. A batch is known
-// by its place, which is how many entries the log has before it.
-// Invariant: at one place promises only rise, and what was accepted gives way only to what has a
-// higher ballot. Never here: who counts votes, and why that is right (write-slot.ts).
+// The Paxos acceptor, with one instance per batch. A batch is identified by its index (`place`),
+// the number of entries before it. write-slot.ts has the proposer and the safety argument.
+// Invariant: at one index promises only increase, and an accepted batch is replaced only by one
+// with a higher ballot.
 
 import { assert } from '../lib/assert.ts';
 
-/** The epoch of the lease on the write slot, and who held it: two sides may count to the same one. */
+/** The writer's epoch and node id. Both sides of a partition may reach the same epoch. */
 export interface Ballot {
   readonly epoch: number;
   readonly node: string;
@@ -20,17 +20,17 @@ export interface Batch {
 export interface Votes {
   readonly place: number;
   readonly voters: readonly string[];
-  /** Nothing with a lower ballot is accepted any more. */
+  /** Lower ballots are rejected. */
   readonly promised: Ballot | null;
   readonly accepted: { readonly ballot: Ballot; readonly batch: Batch } | null;
-  /** Votes from this place on may be forgotten; null: all are known. */
+  /** Votes from this index on may have been lost; null if none were. */
   readonly forgottenFrom: number | null;
 }
 
 export type Question =
-  /** Tell what you have promised and accepted here. */
+  /** Recovery: report what you have promised and accepted at this index. */
   | { readonly kind: 'recall'; readonly place: number }
-  /** Promise this ballot, and tell what you have accepted. */
+  /** Paxos phase 1: promise this ballot, and report what you have accepted. */
   | { readonly kind: 'promise'; readonly place: number; readonly ballot: Ballot }
   | {
       readonly kind: 'accept';
@@ -44,7 +44,7 @@ export function firstVotes(voters: readonly string[]): Votes {
   return { place: 0, voters, promised: null, accepted: null, forgottenFrom: null };
 }
 
-/** The votes after a question: a voter that refuses has the same as before. */
+/** The acceptor state after a request. It is unchanged if the request is rejected. */
 export function vote(votes: Votes, question: Question): Votes {
   if (question.kind === 'recall' || question.place !== votes.place || !remembers(votes)) {
     return votes;
@@ -56,8 +56,8 @@ export function vote(votes: Votes, question: Question): Votes {
 }
 
 /**
- * Whether a voter with these votes has done what was asked. What it has accepted counts only while
- * it has promised nothing higher: it may know of it from others (`recalled`).
+ * Whether a voter in this state has granted the request. An acceptance counts only while the voter
+ * has promised nothing higher, because it may have been recovered from others (`recalled`).
  */
 export function agrees(votes: Votes, question: Question): boolean {
   if (question.place !== votes.place || !remembers(votes)) return false;
@@ -72,24 +72,24 @@ export function votesAfter({ place, forgottenFrom }: Votes, { entries, voters }:
   return { ...firstVotes(voters), place: place + entries.length, forgottenFrom };
 }
 
-/** Whether this voter knows all that it has said at this place. */
+/** Whether this voter still has all its votes at this index. */
 export function remembers({ place, forgottenFrom }: Votes): boolean {
   return forgottenFrom === null || place < forgottenFrom;
 }
 
-/** The votes of a node that may have given later ones, which are lost. */
+/** Marks the state of a node that may have cast later votes and lost them. */
 export function forgetful(votes: Votes): Votes {
   return { ...votes, forgottenFrom: votes.place };
 }
 
-/** The votes after all other voters of this place have told theirs: no less than what was lost. */
+/** Recovers the state from all other voters at this index. It is at least what was lost. */
 export function recalled(votes: Votes, others: readonly Votes[]): Votes {
   const all = [votes, ...others];
   const promised = all.reduce<Ballot | null>((highest, other) => {
     return isBelow(highest, other.promised) ? other.promised : highest;
   }, null);
   const accepted = latestAccepted(all);
-  // Where nobody has accepted anything, nothing was chosen, and nobody has voted further on.
+  // If no voter has accepted a batch, none was chosen, so there are no votes at later indexes.
   return {
     ...votes,
     promised,

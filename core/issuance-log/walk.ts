@@ -1,10 +1,10 @@
-// Finds certificates that the log lacks in the database: those from before the log was switched on,
-// or that came while this node was not there. The first time all are looked through, side by side with
-// their places in the log, by serial. From then on the node notes now and then what the log lacks, and the
-// version vector that goes with it. A certificate that is new since then has an event which that vector does
-// not cover, so the next start looks through such events alone.
-// Invariant: a page at a time, and none while there is no room for it; what is noted speaks for all
-// certificates that the vector covers.
+// Scans the database for unlogged certificates: those from before the log was enabled, or that
+// arrived while it was not running. The first scan compares all certificates with the log's index
+// rows, in serial order. After that, the node periodically saves its backlog with the matching
+// version vector. Any newer certificate has a dot that the vector does not cover, so the next
+// startup scans only those dots.
+// Invariant: the scan reads one page at a time and pauses while the backlog is full. A saved
+// backlog accounts for every certificate that its vector covers.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
@@ -17,17 +17,17 @@ import { knownKey, placeKey } from './rows.ts';
 
 const limit = LIMITS.selectionPage;
 
-/** The row of what is known. */
+/** The saved backlog. */
 type Known = {
   /** The version vector. */
   readonly seen: { readonly [origin: string]: number };
-  /** Serial numbers that the log lacked. */
+  /** The serial numbers that were not logged yet. */
   readonly lacking: readonly string[];
-  /** When all certificates were looked through, Unix ms. */
+  /** When the last full scan ran, Unix ms. */
   readonly walkedMs: number;
 };
 
-/** Notes what the log lacks, if that is known and not much, and was not noted lately. */
+/** Saves the backlog if it is complete, small, and was not saved recently. */
 export function noteKnown(tx: Transaction, log: IssuanceLog): void {
   const { backlog, policy, walkedMs } = log;
   const isKnown = log.walkedTo === undefined && log.news.length === 0 && !backlog.isIncomplete;
@@ -38,7 +38,7 @@ export function noteKnown(tx: Transaction, log: IssuanceLog): void {
   log.noteMonoMs = tx.now.monoMs + LIMITS.logNoteMs;
 }
 
-/** After a start: `fields` are what was noted last. */
+/** Resumes from the saved backlog (`fields`) at startup. */
 export function goOnFrom(tx: Transaction, log: IssuanceLog, fields: Fields | undefined): void {
   const { seen, lacking, walkedMs } = (fields ?? { walkedMs: 0 }) as Known;
   const agoMs = tx.now.wallMs - walkedMs;
@@ -51,7 +51,7 @@ export function goOnFrom(tx: Transaction, log: IssuanceLog, fields: Fields | und
   });
 }
 
-/** The chore that looks for what the log may lack; undefined when all is known, or one is under way. */
+/** Starts the scan job; undefined if no scan is needed or one is already running. */
 export function beginWalk(log: IssuanceLog, chore: Page): (Page & { job: string }) | undefined {
   if (log.walkedTo !== undefined) return undefined;
   if (log.backlog.takeIncomplete()) log.news = [];
@@ -60,9 +60,9 @@ export function beginWalk(log: IssuanceLog, chore: Page): (Page & { job: string 
   return { ...chore, job: 'log-walk', afterId: '' };
 }
 
-/** Looks at one page. Returns the chore for the next one. */
+/** Scans one page. Returns the next one, if any. */
 export function walk(tx: Transaction, log: IssuanceLog, chore: Page): Page | undefined {
-  // Begun for a log that was switched off meanwhile.
+  // This scan was started for a log that has since been disabled.
   if (log.walkedTo !== chore.afterId) return undefined;
   const isOfNews = log.news.length > 0;
   log.walkedTo = isOfNews ? lookAtNews(tx, log) : lookAtAll(tx, log, chore.afterId);
@@ -72,7 +72,7 @@ export function walk(tx: Transaction, log: IssuanceLog, chore: Page): Page | und
   return undefined;
 }
 
-/** Of one origin what is new. Returns what is next; undefined: nothing. */
+/** Scans a page of one origin's new writes. Returns the next cursor; undefined at the end. */
 function lookAtNews(tx: Transaction, log: IssuanceLog): string | undefined {
   const [range, ...rest] = log.news;
   const [rows] = tx.ranges([range!]);
@@ -85,7 +85,9 @@ function lookAtNews(tx: Transaction, log: IssuanceLog): string | undefined {
   return next && `${next.origin} ${next.afterSeq}`;
 }
 
-/** Of all certificates those after this serial number. Returns up to where; undefined: to the end. */
+/**
+ * Scans a page of certificates after this serial. Returns the next cursor; undefined at the end.
+ */
 function lookAtAll(tx: Transaction, log: IssuanceLog, afterId: string): string | undefined {
   const { id } = log.policy;
   const selections = [
@@ -97,7 +99,7 @@ function lookAtAll(tx: Transaction, log: IssuanceLog, afterId: string): string |
   const prefix = placeKey(id, '').id;
   const places = all!.filter((place) => place.id.startsWith(prefix));
   const known = new Set(places.map((place) => place.id.slice(prefix.length)));
-  // Of what comes after its last row a full page says nothing: the one that ends first ends both.
+  // A full page says nothing about later rows, so stop where the first full page ends.
   const ends = [
     ...(certificates!.length === limit ? [certificates!.at(-1)!.id] : []),
     ...(places.length === limit ? [places.at(-1)!.id.slice(prefix.length)] : []),

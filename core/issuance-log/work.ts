@@ -1,6 +1,6 @@
-// What a node does for the log by itself: it goes on with what it remembers, hears what the others
-// have chosen, writes while the slot is its own, and has the log signed as it has it.
-// Invariant: nothing here is waited for by an order; all of it can be done twice without harm.
+// The log's background job: loads the saved state, learns batches that others have chosen, writes
+// while this node has the writer lease, and has the log signed.
+// Invariant: no order blocks on this job, and every step is idempotent.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
@@ -23,9 +23,9 @@ import { firstVotes, forgetful, remembers } from './votes.ts';
 import { goOnFrom } from './walk.ts';
 
 /**
- * Does one thing that is due, if there is one; then it is to be called again. `isReady`: this node
- * knows enough to serve, and so to vote. One at a time, since reading may stop the handler: whatever
- * changes in memory changes after the last read.
+ * Performs one step that is due, and returns true if it should be called again. `isReady`: this
+ * node may serve, and so may vote. A read may restart the transaction, so each call does only one
+ * step and changes memory only after its last read.
  */
 export function work(tx: Transaction, keeper: LogReplica, isReady: boolean): boolean {
   const { log, cluster, node } = keeper;
@@ -44,7 +44,7 @@ export function work(tx: Transaction, keeper: LogReplica, isReady: boolean): boo
   return true;
 }
 
-/** Of two voters the other one was removed from the cluster. */
+/** Whether there are two voters and the other one was removed from the cluster. */
 function isLeftAlone({ log, node, cluster }: LogReplica): boolean {
   const { voters } = log.slot!.votes;
   const [other, ...more] = voters.filter((voter) => voter !== node);
@@ -52,7 +52,7 @@ function isLeftAlone({ log, node, cluster }: LogReplica): boolean {
   return isOne && cluster?.membership.removed.has(other!) === true;
 }
 
-/** Reads what this node knew before it started. */
+/** Loads the state from before startup. */
 function begin(tx: Transaction, { log, node, cluster }: LogReplica): void {
   const { id, founder } = log.policy;
   const [votes, checkpoint, known] = [votesKey(id), checkpointKey(id), knownKey(id)];
@@ -67,16 +67,16 @@ function begin(tx: Transaction, { log, node, cluster }: LogReplica): void {
   goOnFrom(tx, log, tx.get(known.kind, known.id)?.fields);
   const isLost = hasLostVotes(durable, log.policy.voteFile);
   if (isLost && cluster === undefined) {
-    // Nothing is written: with the newest database and file put back, the log goes on.
+    // Write nothing, so that restoring the latest database and vote file resumes the log.
     log.begin(node, { ...durable, votes: forgetful(durable.votes) }, log.signed);
     standStill(tx, log);
   } else if (isLost) forget(tx, log, node);
-  // Who founded it, and alone knows what it holds, was another database.
+  // The log was founded with another database, and only that one knows its contents.
   else if (cluster === undefined && !durable.votes.voters.includes(node)) standStill(tx, log);
   else if (isFarBehind(durable, log.policy.voteFile)) save(tx, log, durable);
 }
 
-/** What was signed since is gone, and nobody can tell what it was. */
+/** Entries that were signed since are lost, and cannot be reconstructed. */
 function standStill(tx: Transaction, { size }: IssuanceLog): void {
   const message =
     'issuance log stalled: the database is older than the log, ' +
@@ -85,8 +85,8 @@ function standStill(tx: Transaction, { size }: IssuanceLog): void {
 }
 
 /**
- * A node that has worked alone gets another id when it joins others. If it was the only voter, it
- * stays that one.
+ * A node gets a new id when it leaves single-node mode for a cluster. If it was the sole voter, it
+ * remains so under the new id.
  */
 function asVoter(found: DurableVotes, node: string): DurableVotes {
   const { votes, voter } = found;
@@ -94,7 +94,7 @@ function asVoter(found: DurableVotes, node: string): DurableVotes {
   return isRenamed ? { ...found, votes: { ...votes, voters: [node] } } : found;
 }
 
-/** The votes from here on may be lost: this node votes again once all others have told theirs. */
+/** Marks the votes as possibly lost. This node abstains until all other voters report theirs. */
 function forget(tx: Transaction, log: IssuanceLog, node: string): void {
   const durable = log.durable!;
   const count = countBeyond(durable, log.policy.voteFile);
@@ -116,7 +116,7 @@ function forget(tx: Transaction, log: IssuanceLog, node: string): void {
   standStill(tx, log);
 }
 
-/** Asks for votes on what the log lacks; a voter that has forgotten its votes asks for these. */
+/** Proposes the next batch, or starts recovery if this voter has lost its votes. */
 function write(tx: Transaction, { log, node, cluster }: LogReplica): void {
   const { votes, asking } = log.slot!;
   const isVoter = votes.voters.includes(node);
@@ -133,7 +133,7 @@ function write(tx: Transaction, { log, node, cluster }: LogReplica): void {
     );
     if (cluster !== undefined) askVoters(tx, cluster, log, effects);
     if (cluster !== undefined && mayWrite) renewSlot(tx, log);
-    // The answers may be lost.
+    // Schedule a retry in case the responses are lost.
     if (log.size === votes.place) log.writeMonoMs = tx.now.monoMs + LIMITS.logRetryMs;
   } else {
     // The rest of a long backlog takes another turn, because one input may only load so often.
@@ -141,7 +141,7 @@ function write(tx: Transaction, { log, node, cluster }: LogReplica): void {
   }
 }
 
-/** Has the log signed at the size that it has here. */
+/** Has the log signed at its current size. */
 function sign(tx: Transaction, log: IssuanceLog): void {
   const { size, signFrom: start, policy } = log;
   const tiles = tilesOf(tx, policy.id);

@@ -1,44 +1,42 @@
-// The write slot of the issuance log: who appends, and the votes that make it final. The slot is a
-// lease like others (core/lease/leases.ts), so it saves work and excludes nobody: two sides of a
-// partition may both hold it. That the log never forks rests on votes alone (Paxos, once a batch):
+// The log's Paxos proposer, with one instance per batch. The write slot is an ordinary lease
+// (core/lease/leases.ts): it avoids duplicate work, but both sides of a partition may hold it. Only
+// the votes keep the log from forking:
 //
-// 1. A holder asks for promises with its ballot, then for acceptance of one batch. The batch is
-//    chosen when the holder has heard of a majority that accepted it. Any two majorities share a
-//    voter. So a higher ballot hears of the batch while it collects promises, and has to finish what
-//    it finds; a lower one fails, for that voter has promised the higher.
-// 2. A ballot stands for one batch. Two nodes never have the same one. A node begins with a ballot
-//    only above all that it has promised; so after a restart it has to claim the lease anew.
-// 3. Each batch names the voters of the next, and nobody votes before it has all batches up to there.
-//    So at one place all count the same voters, and a majority has the whole log on disk.
-// 4. A voter that has forgotten votes is silent until all others have told theirs, and then goes by
-//    the highest of them. These are no lower than what it forgot: a holder is a voter and votes first
-//    itself, on disk, before it asks anybody. So while a ballot can still win, its holder remembers it
-//    for all that agreed; once a majority has agreed, some other voter does. What it was told it
-//    passes on to holders, who have to know; as its own acceptance it counts only under the rules of
-//    any other (`agrees`). An answer must reach no other process than the one that asked, or a holder
-//    that has forgotten its ballot could count a promise that the voter has forgotten too.
-// 5. It may also have voted at later places, with voters that were not asked. It has not if nobody
-//    has accepted anything here: then no batch was chosen that leads there. Otherwise it asks again
-//    at the next place. A voter without others never votes again, since nobody can tell.
-// 6. Of two voters one can be removed: the other goes on alone. Nothing was or is chosen without it,
-//    so it remembers whatever was. It notes the place beside its key: if it forgets what it has chosen
-//    since, the other one knows of nothing, and may not be asked.
+// 1. A holder requests promises for its ballot, then acceptance of one batch. The batch is chosen
+//     once the holder knows that a majority has accepted it. Any two majorities share a voter, so
+//     a higher ballot finds the batch while it collects promises and must propose it, and a lower
+//     ballot fails because that voter has promised the higher one.
+// 2. A ballot is used for one batch, and no two nodes share a ballot. A node only starts a ballot
+//     above all that it has promised, so after a restart it must claim the lease again.
+// 3. Each batch names the voters for the next, and a node votes only when it has all earlier
+//     batches. So all agree on the voters at an index, and a majority has the whole log on disk.
+// 4. A voter that has lost votes abstains until all others have reported theirs, then adopts the
+//     highest. That is at least what it lost: a holder is a voter and persists its own vote before
+//     it asks others. So while a ballot can still win its holder remembers it, and once a majority
+//     has agreed, some other voter does. The voter reports recovered votes to holders, but they
+//     count as its own acceptance only under the usual rules (`agrees`).
+//     A response must reach only the process that sent the request. Otherwise a holder that has
+//     lost its ballot could count a promise that the voter has lost too.
+// 5. It may also have voted at later indexes, with voters that were not asked. That is impossible
+//     if no voter has accepted a batch here, since none was chosen. Otherwise it recovers again at
+//     the next index. A sole voter cannot recover, so it never votes again.
+// 6. If one of two voters is removed, the other continues alone. No batch can be chosen without
+//     it, so it knows them all. It records the index in the vote file: if it later loses votes, the
+//     removed voter knows nothing about them and must not be asked.
 //
-// `sim/exhaustive/log.ts` tries to break this in small worlds.
+// `sim/exhaustive/log.ts` model-checks this for small clusters.
 //
-// How a node drives it: `step` for each input. What is to `keep` and to `append` in one step becomes
-// durable in one persist, before any other of its effects; `keep` also goes to the file beside the
-// key, and where that and the database differ, the process begins with `forgetful` votes. `ask` is a
-// call to a peer, and `tell` its answer, which comes in as `told`. While the lease is its own and the
-// log lacks something, the node gives `write`, and while `remembers` is false, `recall`: again and
-// again, which repeats the questions that were lost. The epochs count who has written, by what votes
-// say: those of leases a liar could use up. On `outvoted` it writes in a later epoch, if it still has
-// the lease. An appended batch may be signed, and has to reach all nodes, as
-// `learned`. What comes from peers has been checked before: its form, and that a ballot is the
-// sender's own.
+// Usage: call `step` for each input. Its `keep` and `append` effects must become durable together,
+// before any other effect. `keep` also goes to the vote file, and if that and the database differ,
+// the process starts with `forgetful` votes. `ask` is a request to a peer, and `tell` the response,
+// which arrives as `told`. Send `write` while this node has the lease and pending entries, and
+// `recall` while `remembers` is false; repeating them resends lost requests. Epochs come from the
+// votes, because a Byzantine node could exhaust those of leases. After `outvoted`, write in a later
+// epoch if the lease is still held. An appended batch may be signed, and must reach all nodes as
+// `learned`. The caller checks that messages are well-formed and carry the sender's own ballot.
 //
-// Invariant: no place ever gets two batches, and one that was chosen stays. Never here: clocks, the
-// lease, what entries mean.
+// Invariant: at most one batch is chosen for an index, and that choice is final. Clocks, the lease
+// and the meaning of entries are handled elsewhere.
 
 import { assert } from '../lib/assert.ts';
 import {
@@ -57,30 +55,30 @@ import {
 
 export interface WriteSlot {
   readonly node: string;
-  /** Durable, and nothing else is. */
+  /** The only durable part. */
   readonly votes: Votes;
-  /** What this process has asked the other voters, and who has done it. */
+  /** The request that this process has in flight, and who has granted it. */
   readonly asking: Asking | null;
 }
 
 interface Asking {
   readonly question: Question;
-  /** What to propose if nothing is found. */
+  /** The batch to propose if no voter has accepted one. */
   readonly wish: Batch | null;
-  /** By node, its votes when it agreed. */
+  /** Each voter's state when it granted the request. */
   readonly agreed: ReadonlyMap<string, Votes>;
 }
 
 export type SlotInput =
-  /** The lease is ours in this epoch, and the log lacks this batch; or what is found at its place. */
+  /** Propose this batch in this epoch, or the batch already accepted at its index. */
   | { readonly kind: 'write'; readonly epoch: number; readonly batch: Batch }
-  /** Our votes may be forgotten. */
+  /** Recover votes that may have been lost. */
   | { readonly kind: 'recall' }
   | { readonly kind: 'asked'; readonly from: string; readonly question: Question }
   | { readonly kind: 'told'; readonly from: string; readonly votes: Votes }
-  /** Of two voters the other was removed for good. */
+  /** The other of two voters was permanently removed. */
   | { readonly kind: 'left' }
-  /** Another node knows what was chosen at a place. */
+  /** A peer knows which batch was chosen at this index. */
   | { readonly kind: 'learned'; readonly place: number; readonly batch: Batch };
 
 export type SlotEffect =
@@ -88,12 +86,12 @@ export type SlotEffect =
   | { readonly kind: 'append'; readonly place: number; readonly batch: Batch }
   | { readonly kind: 'ask'; readonly to: string; readonly question: Question }
   | { readonly kind: 'tell'; readonly to: string; readonly votes: Votes }
-  /** Somebody has held the slot in this epoch: ours has to be a later one. */
+  /** Another ballot has this epoch, so the next attempt needs a later one. */
   | { readonly kind: 'outvoted'; readonly epoch: number };
 
 export type Stepped = readonly [slot: WriteSlot, effects: readonly SlotEffect[]];
 
-/** A process begins with the votes that are on disk. */
+/** The initial state of a process, from the votes on disk. */
 export function startSlot(node: string, votes: Votes): WriteSlot {
   return { node, votes, asking: null };
 }
@@ -138,7 +136,7 @@ function write(slot: WriteSlot, ballot: Ballot, wish: Batch): Stepped {
   return ask(slot, { kind: 'promise', place: votes.place, ballot }, wish);
 }
 
-/** Votes first itself, then asks the others. */
+/** Votes locally first, then asks the other voters. */
 function ask(slot: WriteSlot, question: Question, wish: Batch | null): Stepped {
   const votes = vote(slot.votes, question);
   const isOurs = agrees(votes, question);
@@ -163,7 +161,7 @@ function told(slot: WriteSlot, from: string, votes: Votes): Stepped {
   return isRefused ? outvoted(slot, votes.promised!) : [slot, []];
 }
 
-/** Goes on when enough voters have agreed. */
+/** Moves to the next phase once enough voters have agreed. */
 function counted(slot: WriteSlot): Stepped {
   const { question, wish, agreed } = slot.asking!;
   const { voters } = slot.votes;
@@ -188,7 +186,7 @@ function outvoted(slot: WriteSlot, { epoch }: Ballot): Stepped {
   return [{ ...slot, asking: null }, [{ kind: 'outvoted', epoch }]];
 }
 
-/** The question once more, to all who have not agreed to it. */
+/** The current request, for every voter that has not granted it. */
 function questions({ node, votes, asking }: WriteSlot): readonly SlotEffect[] {
   const { question, agreed } = asking!;
   const others = votes.voters.filter((to) => to !== node && !agreed.has(to));

@@ -34,7 +34,7 @@ export function recoversEarlyBatch(count: number): void {
   for (const node of early) empty(cluster, node);
   cluster.run(40);
   issue(witness, 'after.example.com');
-  // The lease of the founder on the write slot has to run out.
+  // Wait for the founder's writer lease to expire.
   cluster.run(200);
   assert.ok(entriesOf(witness).length > before.length);
   assert.equal(entriesOf(witness).slice(0, before.length), before);

@@ -5,7 +5,7 @@ import { batchesFrom, entriesOfTile } from '../rows.ts';
 
 export const LOG = { id: 'log', founder: 'a', intervalMs: 1000 } as const;
 
-/** What is in the log of a node, one text each. */
+/** The entries in a node's log, as strings. */
 export function entriesOf(rig: Rig): readonly string[] {
   return entriesOfTile(LOG.id, 0, rig.select(batchesFrom(LOG.id, 0, 256))).map((each) => {
     return JSON.stringify(each);

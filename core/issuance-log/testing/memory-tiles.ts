@@ -1,4 +1,4 @@
-// Tiles in a map, as a store keeps them, and how much was read and hashed.
+// Tiles in a map, laid out as in the database.
 
 import { sha256 } from '../../../io/crypto/primitives.ts';
 import { grown, type Tiles } from '../tiles.ts';
@@ -26,7 +26,7 @@ export class MemoryTiles implements Tiles {
   }
 }
 
-/** The entries that the draft's vectors have, and more: each is its number. */
+/** The entries of the draft's test vectors, extended: each entry is its own index. */
 export function numbered(from: number, to: number): readonly Uint8Array[] {
   return Array.from({ length: to - from }, (_, at) => {
     const number = from + at;
