@@ -3,26 +3,26 @@
 // the votes keep the log from forking:
 //
 // 1. A holder requests promises for its ballot, then acceptance of one batch. The batch is chosen
-//     once the holder knows that a majority has accepted it. Any two majorities share a voter, so
-//     a higher ballot finds the batch while it collects promises and must propose it, and a lower
-//     ballot fails because that voter has promised the higher one.
+//    once the holder knows that a majority has accepted it. Any two majorities share a voter, so
+//    a higher ballot finds the batch while it collects promises and must propose it, and a lower
+//    ballot fails because that voter has promised the higher one.
 // 2. A ballot is used for one batch, and no two nodes share a ballot. A node only starts a ballot
-//     above all that it has promised, so after a restart it must claim the lease again.
+//    above all that it has promised, so after a restart it must claim the lease again.
 // 3. Each batch names the voters for the next, and a node votes only when it has all earlier
-//     batches. So all agree on the voters at an index, and a majority has the whole log on disk.
+//    batches. So all agree on the voters at an index, and a majority has the whole log on disk.
 // 4. A voter that has lost votes abstains until all others have reported theirs, then adopts the
-//     highest. That is at least what it lost: a holder is a voter and persists its own vote before
-//     it asks others. So while a ballot can still win its holder remembers it, and once a majority
-//     has agreed, some other voter does. The voter reports recovered votes to holders, but they
-//     count as its own acceptance only under the usual rules (`agrees`).
-//     A response must reach only the process that sent the request. Otherwise a holder that has
-//     lost its ballot could count a promise that the voter has lost too.
+//    highest. That is at least what it lost: a holder is a voter and persists its own vote before
+//    it asks others. So while a ballot can still win its holder remembers it, and once a majority
+//    has agreed, some other voter does. The voter reports recovered votes to holders, but they
+//    count as its own acceptance only under the usual rules (`agrees`).
+//    A response must reach only the process that sent the request. Otherwise a holder that has
+//    lost its ballot could count a promise that the voter has lost too.
 // 5. It may also have voted at later indexes, with voters that were not asked. That is impossible
-//     if no voter has accepted a batch here, since none was chosen. Otherwise it recovers again at
-//     the next index. A sole voter cannot recover, so it never votes again.
+//    if no voter has accepted a batch here, since none was chosen. Otherwise it recovers again at
+//    the next index. A sole voter cannot recover, so it never votes again.
 // 6. If one of two voters is removed, the other continues alone. No batch can be chosen without
-//     it, so it knows them all. It records the index in the vote file: if it later loses votes, the
-//     removed voter knows nothing about them and must not be asked.
+//    it, so it knows them all. It records the index in the vote file: if it later loses votes, the
+//    removed voter knows nothing about them and must not be asked.
 //
 // `sim/exhaustive/log.ts` model-checks this for small clusters.
 //

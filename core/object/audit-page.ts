@@ -1,8 +1,7 @@
-// The audit log of a node as it lies in records: pages of lines, each line chained to the one before by
-// a hash. The page that is being written stands under `head/NODE`; full ones stand in a ring, where in
-// the end the newest takes the place of the oldest. So the log needs no deletion, which nodes of an
-// older version would not know of, and its size is bounded.
-// Invariant: a line never changes, and the number of a line is never given twice by one database.
+// How a node's audit log is stored: pages of hash-chained lines. The current page is at
+// `head/NODE`, and full pages go into a ring, where the newest eventually overwrites the oldest.
+// That bounds the size without deletions, which older versions would not understand.
+// Invariant: a line never changes, and a database never reuses a line number.
 
 import type { AuditTold } from '../contract/audit-command.ts';
 import { LIMITS } from '../contract/limits.ts';
@@ -19,11 +18,11 @@ export type AuditPage = {
   readonly first: number;
   /** The hash of the line before that one; empty for the first line of all. */
   readonly before: string;
-  /** That of its last line: whoever writes the next goes on from it, whatever the lines say now. */
+  /** The hash of its last line. The chain continues from it even if the lines were altered. */
   readonly end: string;
   /** JSON texts. */
   readonly lines: readonly string[];
-  /** On the page that is being written: how far the log has got outside. */
+  /** On the head page only: the delivery positions. */
   readonly told?: AuditTold;
 };
 
@@ -47,7 +46,7 @@ export const AUDIT = kind('audit', {
 
 export const EMPTY_PAGE: AuditPage = { page: 0, first: 1, before: '', end: '', lines: [] };
 
-/** Under this name stands what clients and recalls brought about on a node: a chain with a ring of its own. */
+/** The name of a node's second chain, for events caused by clients and recalls. */
 export function clientsOf(node: string): string {
   return `${node}-clients`;
 }
@@ -56,7 +55,7 @@ export function headId(node: string): string {
   return `head/${node}`;
 }
 
-/** Where a full page stands; ids sort by it. */
+/** The id of a full page in the ring. Ids sort by ring position. */
 export function pageId(node: string, page: number): string {
   return `page/${node}/${String(page % LIMITS.auditPages).padStart(5, '0')}`;
 }
@@ -65,12 +64,12 @@ export function auditPageIn(record: Pick<Record, 'fields'>): AuditPage {
   return AUDIT.read(record, 'page');
 }
 
-/** The hash of a line that follows another: of that one's hash, a line break, and its text. */
+/** A line's hash covers the previous line's hash, a newline, and its own text. */
 export function lineHash({ sha256 }: Hash, before: string, text: string): string {
   return toBase64Url(sha256(`${before}\n${text}`));
 }
 
-/** What `end` has to be. */
+/** The expected value of `end`. */
 export function endOf(hash: Hash, { before, lines }: AuditPage): string {
   return lines.reduce((last, text) => lineHash(hash, last, text), before);
 }

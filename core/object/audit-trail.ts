@@ -25,7 +25,7 @@ import {
 
 /** A local record for each chain, with the lines that wait for the node to become ready. */
 const BACKLOG = 'audit.backlog';
-/** Characters kept of a value: the first length that makes the line fit. Escaping can take six each. */
+/** Values are cut to the first of these lengths that fits. Escaping can expand them sixfold. */
 const VALUE_LENGTHS = [300, 40] as const;
 
 /** Records an event in the audit log, and emits it for the log and the metrics. */

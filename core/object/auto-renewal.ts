@@ -1,5 +1,5 @@
-// The certificates of an order that is renewed without being asked (RFC 8739, "STAR"): when each begins
-// and ends. Invariant: it follows from the order alone, so that all nodes make the same certificates.
+// The validity periods of a STAR order's certificates (RFC 8739).
+// Invariant: they depend only on the order, so all nodes issue the same certificates.
 
 import type { Draft } from '../crdt/record.ts';
 import { graceOf } from '../lib/time.ts';
@@ -13,7 +13,7 @@ export interface Term {
   readonly notAfterMs: number;
 }
 
-/** How long the certificates overlap (§3.5): at least for half of their lifetime, as §3.3 has it. */
+/** The overlap between certificates (§3.5): at least half of their lifetime (§3.3). */
 export function overlapMs({ lifetimeMs, adjustMs }: AutoRenewal): number {
   const half = Math.ceil(lifetimeMs / 2000) * 1000;
   return Math.min(Math.max(adjustMs, half), lifetimeMs);
@@ -31,7 +31,7 @@ export function termOf(order: Draft, index: number): Term {
   };
 }
 
-/** Which of the certificates is the one to use: the last that has begun. */
+/** The index of the current certificate: the last one whose validity has begun. */
 export function indexAt(order: Draft, nowMs: number): number {
   const renewal = orderSpec(order).autoRenewal!;
   const { endMs, lifetimeMs } = renewal;
@@ -42,8 +42,8 @@ export function indexAt(order: Draft, nowMs: number): number {
 }
 
 /**
- * When the first certificate was due: with the order, and not before the start. When it could be made
- * would not do: on two sides of a partition that can be two moments.
+ * When the first certificate is due: at the order's creation or its start date, whichever is later.
+ * The time of finalization would not do: it can differ between the sides of a partition.
  */
 function firstMsOf(order: Draft): number {
   const { autoRenewal, createdMs } = orderSpec(order);

@@ -8,7 +8,7 @@ import type { Draft } from '../crdt/record.ts';
 
 /** The fingerprint of a key that a node has removed from its file. */
 export const REMOVED = '';
-/** Of node ids and fingerprints. A full set must fit the size that older versions allow unknown fields. */
+/** Characters kept of node ids and fingerprints, so a full set fits older versions' size limit. */
 export const LISTING_CHARACTERS = 16;
 
 const ENTRY = /^([\w-]+):(\d{1,9}):([\w-]*)$/;

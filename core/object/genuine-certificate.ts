@@ -1,9 +1,9 @@
-// Whether a peer's certificate is the one that its serial number names. A serial number follows from
-// an order, its CSR and the period (core/contract/issuance.ts), so two records of one number say
-// the same of all that; they may only hold two signatures over it. And what they hold has to be
-// that certificate. Invariant: no record of an honest node is found fault with, on whatever side of
-// a partition it was made, and what is held of a certificate stays as it is. Never here: whether a
-// CA has signed it: whoever has its key can have it sign anything.
+// Checks that a peer's certificate record matches its serial number. The serial is derived from the
+// order, the CSR and the validity (core/contract/issuance.ts), so two records with the same serial
+// can differ only in the signature, and the DER must match the record. The CA's signature is not
+// verified: a node that has the CA's key can sign anything.
+// Invariant: an honest node's record always passes, on either side of a partition, and a stored
+// certificate never changes.
 
 import type { CertificateFacts, Primitives } from '../contract/primitives.ts';
 import { sameJson } from '../crdt/canonical.ts';
@@ -12,8 +12,8 @@ import { fromBase64 } from '../lib/bytes.ts';
 import { type CertificateSpec, certificateSpec } from './records.ts';
 
 /**
- * `certificate.made` when a record that passed `faultOf` is not the certificate that it names;
- * `held`: ours of the same number, if there is one.
+ * Returns `certificate.made` if a well-formed record does not match the certificate it names.
+ * `held` is this node's record with the same serial, if any.
  */
 export function falseCertificate(
   theirs: Record,
@@ -31,7 +31,7 @@ export function falseCertificate(
   return isGenuine ? undefined : 'certificate.made';
 }
 
-/** A node that believed in an early end would let go of a certificate, and of its revocation. */
+/** A node that accepted a false early expiry would discard the certificate and its revocation. */
 function saysTheSame(made: CertificateSpec, facts: Omit<CertificateFacts, 'serial'>): boolean {
   return (
     made.spkiHash === facts.spkiHash &&
@@ -41,8 +41,8 @@ function saysTheSame(made: CertificateSpec, facts: Omit<CertificateFacts, 'seria
 }
 
 /**
- * Whether two records of one certificate say different things of it: whose it is, or for which names.
- * Of two honest nodes one has been lied to, and nothing shows which.
+ * Whether two records of one certificate disagree, such as on its account or its names. One of two
+ * honest nodes was then deceived by a Byzantine one, and there is no way to tell which.
  */
 export function isDisputed(theirs: Record, held: Record | undefined): boolean {
   if (theirs.kind !== 'certificate' || theirs.fields['made'] === undefined) return false;

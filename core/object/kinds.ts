@@ -30,7 +30,7 @@ import {
 } from '../crdt/shape.ts';
 import { isJsonObject, type Json, type JsonObject } from '../lib/json.ts';
 
-/** Of a key, unpadded base64url. */
+/** The hash of a key, in unpadded base64url. */
 export const hash = matching(/^[A-Za-z0-9_-]{1,64}$/);
 /** At most 20 bytes (RFC 5280 §4.1.2.2). */
 const serial = matching(/^(?:[0-9a-f]{2}){1,20}$/);
@@ -179,7 +179,7 @@ export const CERTIFICATE = kind('certificate', {
     /** When a recalled certificate was found to have been replaced, Unix ms. */
     renewed: field.max,
   },
-  // A node may write `replaced` for a certificate that it has not received yet. CRLs rely on the rest.
+  // `replaced` may be written before the certificate itself arrives. CRLs rely on the rest.
   isValid: ({ id, fields: { made, status, revocation } }) => {
     if (!serial(id)) return false;
     if (made === undefined) return status === undefined && revocation === undefined;

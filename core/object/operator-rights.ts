@@ -39,7 +39,7 @@ export function rightsFields(
   });
   if (parts.some((part) => isSameWrite(part, combined)))
     return { role: combined, rank: parts[0]!, cas: parts[1]! };
-  // After a merge, the text may lack one side's change. Asking for the same rights again repairs it.
+  // After a merge the text may lack one side's change. Setting the same rights again repairs it.
   if (valueOf(operator?.fields['role']) === combined.value) return undefined;
   return {
     role: combined,

@@ -1,7 +1,6 @@
-// Operators as they lie in records, with types. A record is known by an id that is drawn for it; names
-// are for people, and two sides of a partition can give one twice.
-// Invariant: reading never changes anything, and no hash of a credential is shown to anybody.
-// Never here: what is done to operators (core/operators).
+// The operator record and its typed accessors. Records have random ids, because both sides of a
+// partition can assign the same name. The commands are in core/operators.
+// Invariant: reading changes nothing, and credential hashes are never shown.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
@@ -31,12 +30,12 @@ export const OPERATOR = kind('operator', {
   columns: (fields) => ({ name: textIn(membersOf(fields['made'])['name']) }),
 });
 
-/** All that were not deleted, by name. */
+/** All operators that are not deleted, sorted by name. */
 export function operatorsOf(tx: Transaction): readonly Draft[] {
   const limit = LIMITS.operators;
   const states = ['active', 'disabled'].map((state) => ({ kind: 'operator', state, limit }));
   tx.need([], states);
-  // The rows are as old as their load, and an operator may have been disabled since.
+  // The rows may be stale, and an operator may have been disabled since they were loaded.
   const current = tx.records(
     states.flatMap((state) => tx.select(state)).map(({ kind, id }) => ({ kind, id })),
   );
@@ -60,7 +59,7 @@ export function operatorName(operator: Draft): string {
   return String(registerMember(operator, 'made', 'name') ?? operator.id);
 }
 
-/** What operators see of each other. */
+/** An operator as the admin API shows it. */
 export function shownOperator(operator: Draft) {
   return {
     id: operator.id,

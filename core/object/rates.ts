@@ -1,12 +1,10 @@
-// How many orders, accounts, challenges by mail and authorizations without an order (RFC 8555 §7.4.1)
-// there were in the last hour: of an account, for a name, from a client.
-// All are counted when their records come, the own ones at once and those of other nodes with them; so
-// no node is asked anything, and nothing is written for it.
+// Rate limit counters for the last hour, per account, name and client: orders, new accounts,
+// challenge emails and pre-authorizations (RFC 8555 §7.4.1). Records are counted as they are
+// written or merged, so counting needs no requests to peers and no writes.
 //
-// What that lacks: what other nodes made a moment ago, or beyond a partition; what was before the start
-// of this process; and the least recent counts, where more than LIMITS.rates are under way.
-// Invariant: of what is counted, nothing older than an hour and a slot counts, and nothing younger than
-// an hour is left out.
+// The counts miss records that have not replicated yet and those from before startup. Beyond
+// LIMITS.rates keys, the least recently used counters are dropped.
+// Invariant: a counted record counts for at least an hour, and at most an hour plus one slot.
 
 import { mailboxOf } from '../contract/mail-address.ts';
 import { valueOf } from '../crdt/lattice.ts';
@@ -14,7 +12,7 @@ import type { Record } from '../crdt/record.ts';
 import type { Now } from '../lib/time.ts';
 import { authorizationSpec, orderSpec } from './records.ts';
 
-/** Counted together: a twelfth of an hour. */
+/** The width of one time bucket: a twelfth of an hour. */
 const SLOT_MS = 300_000;
 const SLOTS = 13;
 const HOUR_MS = 3_600_000;
@@ -24,28 +22,28 @@ interface Count {
   number: number;
 }
 
-/** `mailbox` and `mails of`: challenges that were sent to one, and for one account (RFC 8823). */
+/** `mailbox` and `mails of` count challenge emails per recipient and per account (RFC 8823). */
 export type RateKey =
   `${'account' | 'name' | 'client' | 'registrar' | 'mailbox' | 'mails of'} ${string}`;
 
-/** Begins what is counted of authorizations without an order: they take nothing from orders. */
+/** The key prefix for pre-authorizations, which are counted separately from orders. */
 export const ALONE = 'alone ';
 
 export class Rates {
   readonly #limit: number;
-  /** Few slots each; the key that was counted last stands last. */
+  /** A few slots per key, with the most recently counted key last. */
   readonly #counts = new Map<RateKey, Count[]>();
 
   constructor(limit: number) {
     this.#limit = limit;
   }
 
-  /** Takes note of a record that was not here before. */
+  /** Counts a record that is new to this node. */
   note(record: Record, now: Now): void {
     for (const key of keysOf(record, now.wallMs)) this.#add(key, now.monoMs);
   }
 
-  /** How long it takes until one more is not the one too many; 0 when there is room. */
+  /** How long until one more would be within the limit; 0 if it already is. */
   waitMs(key: RateKey, perHour: number, monoMs: number): number {
     const counts = current(this.#counts.get(key) ?? [], monoMs);
     let sum = counts.reduce((all, { number }) => all + number, 0);
@@ -77,7 +75,7 @@ function current(counts: readonly Count[], monoMs: number): Count[] {
   return counts.filter((count) => count.slot > slot - SLOTS);
 }
 
-/** Old ones come too, when a node was away; by the clock of whoever made them. */
+/** Skips records over an hour old by their creator's clock, which arrive after an outage. */
 function keysOf(record: Record, nowMs: number): readonly RateKey[] {
   if (record.kind === 'order') {
     const { account, identifiers, createdMs, client, renewalOf } = orderSpec(record);

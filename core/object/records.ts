@@ -1,7 +1,7 @@
-// The ACME objects as they lie in records, with types: what each kind's fields hold, how to read
-// them, and the status that follows from them. Stored status is a rung of a ladder; what depends
-// on the clock (expired) or on other records (ready) is computed at every read.
-// Invariant: reading never changes anything.
+// Typed accessors for the ACME records, and the status derived from them. The stored status is
+// monotonic. A status that depends on the clock (expired) or on other records (ready) is computed
+// on every read.
+// Invariant: reading changes nothing.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { identifierKey } from '../contract/identifier.ts';
@@ -22,7 +22,7 @@ export type CertificateSpec = Value<typeof CERTIFICATE, 'made'>;
 /** Takes the place of an account in the server's own certificates. No account has this ID. */
 export const SERVER = 'server';
 
-/** What it takes to find out a status: a transaction, or records that were read from a database. */
+/** What computing a status needs: a transaction, or records read directly from a database. */
 export interface Look extends Pick<Transaction, 'get' | 'need'> {
   readonly now: Pick<Transaction['now'], 'wallMs'>;
   readonly primitives: Pick<Primitives, 'sha256'>;
@@ -47,7 +47,7 @@ export function orderSpec(order: Draft): OrderSpec {
   return ORDER.read(order, 'made');
 }
 
-/** Id of the CA that issues for an order. */
+/** The id of an order's issuing CA. */
 export function caOf({ ca, issuer, terms }: Pick<OrderSpec, 'ca' | 'issuer' | 'terms'>): string {
   return terms?.ca ?? issuer ?? ca;
 }
@@ -61,21 +61,21 @@ export function certificateSpec(certificate: Draft): CertificateSpec {
 }
 
 /**
- * A certificate that was issued, as far as this node has heard. Of one that it has yet to hear of it
- * may know already which order replaced it.
+ * An issued certificate, if it has replicated to this node. Before that, its record may already
+ * exist and name only the order that replaced it.
  */
 export function issuedCertificate(tx: Transaction, serial: string): Draft | undefined {
   const found = tx.get('certificate', serial);
   return found?.fields['made'] === undefined ? undefined : found;
 }
 
-/** The rung a status ladder stands on. */
+/** The stored value of a status field; empty if it is not set. */
 export function storedStatus(record: Draft, field: string): string {
   const value = record.fields[field];
   return typeof value === 'string' ? value : '';
 }
 
-/** A member of the object inside a register, when the register is there. */
+/** A member of the object in a register; undefined if either is absent. */
 export function registerMember(record: Draft, field: string, member: string): Json | undefined {
   return membersOf(record.fields[field])[member];
 }
@@ -87,7 +87,7 @@ export function authorizationStatus(authorization: Draft, nowMs: number): Author
   return perishable && authorizationEndMs(authorization) <= nowMs ? 'expired' : stored;
 }
 
-/** When it expires: with what it was proven by, if that ends earlier. */
+/** An authorization's expiry, or that of its dns-persist-01 record if that is earlier. */
 export function authorizationEndMs(authorization: Draft): number {
   const { expiresMs } = authorizationSpec(authorization);
   const untilMs = registerMember(authorization, 'validated', 'untilMs');
@@ -104,7 +104,7 @@ export function activeChallenge(authorization: Draft): ChallengeType | undefined
   return CHALLENGE_TYPES.find((type) => challengeStatus(authorization, type) === 'processing');
 }
 
-/** Whether the mail of an email-reply-00 challenge has yet to be sent. */
+/** Whether the email of an email-reply-00 challenge has yet to be sent. */
 export function isMailing(authorization: Draft): boolean {
   return (
     storedStatus(authorization, 'status') === 'pending' &&
@@ -127,8 +127,8 @@ export function orderStatus(tx: Look, order: Draft): OrderStatus {
 }
 
 /**
- * What the authorizations of an order are good for now. One that is not here has yet to come from the node
- * that made it; or it has expired and was removed, if the order is that old.
+ * The current status of an order's authorizations. A missing one has not replicated yet or, if the
+ * order is old enough, has expired and been removed.
  */
 export function proofsOf(tx: Look, order: Draft): readonly AuthorizationStatus[] {
   const { authorizations, createdMs } = orderSpec(order);
@@ -139,15 +139,15 @@ export function proofsOf(tx: Look, order: Draft): readonly AuthorizationStatus[]
   });
 }
 
-/** The authorizations of an order, warm after one load; undefined where one is gone. */
+/** Loads authorizations in one batch; undefined for each that is missing. */
 export function authorizationsOf(tx: Look, ids: readonly string[]): readonly (Draft | undefined)[] {
   tx.need(ids.map((id) => ({ kind: 'authorization', id })));
   return ids.map((id) => tx.get('authorization', id));
 }
 
 /**
- * What an authorization is good for: `dns:example.com`, `dns:*.example.com`, `ip:…`, or a domain with
- * all names below it: `dns:.example.com`.
+ * What an authorization covers: `dns:example.com`, `dns:*.example.com`, `ip:…`, or
+ * `dns:.example.com` for a domain with its subdomains.
  */
 export function nameKey(authorization: Draft): string {
   const { identifier, wildcard, subdomains } = authorizationSpec(authorization);
@@ -155,16 +155,16 @@ export function nameKey(authorization: Draft): string {
   return identifierKey({ type: identifier.type, value: before + identifier.value });
 }
 
-/** Ids of records end here. */
+/** The maximum length of a record id. */
 const MAX_ID = 200;
 
-/** Status as everybody sees it: an account whose external account key is another's is revoked. */
+/** The effective status: an account is revoked if another account used its EAB key first. */
 export function accountStatus(tx: Look, account: Draft): AccountStatus {
   const stored = storedStatus(account, 'status') as AccountStatus;
   return stored !== 'revoked' && hasLostKey(tx, account) ? 'revoked' : stored;
 }
 
-/** Whether the key an account is bound to was used by another account, and earlier. */
+/** Whether another account used this account's EAB key first. */
 function hasLostKey(tx: Look, account: Draft): boolean {
   if (registerMember(account, 'eab', 'isShared') === true) return false;
   const binding = eabKeyOf(tx.primitives, account);
@@ -173,14 +173,14 @@ function hasLostKey(tx: Look, account: Draft): boolean {
   return user !== undefined && user !== account.id;
 }
 
-/** The record of the external account key that an account is bound to, if it is bound to one. */
+/** The record of an account's EAB key, if it has one. */
 export function eabKeyOf(primitives: Look['primitives'], account: Draft): RecordKey | undefined {
   const kid = registerMember(account, 'eab', 'kid');
   if (typeof kid !== 'string') return undefined;
   return { kind: 'eab', id: externalKeyId(primitives, kid) };
 }
 
-/** The key identifier, or a hash of one that is too long for a record. */
+/** An EAB key's record id: the key ID, or its hash if it is too long or has other characters. */
 export function externalKeyId(primitives: Look['primitives'], kid: string): string {
   if (kid.length <= MAX_ID && /^[\x21-\x7e]+$/.test(kid)) return kid;
   return `sha256=${toBase64Url(primitives.sha256(kid))}`;

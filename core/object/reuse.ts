@@ -1,9 +1,8 @@
-// Which valid authorizations an account has for a name (RFC 8555 §7.1.4), in memory, so that an
-// order for a new name costs no database read. Beyond a bound the oldest names are remembered in a
-// filter only, which costs a few bits each instead of some 300 bytes.
-// Invariant: a name that is not found here and that `mayHaveMore` denies has no valid
-// authorization, even after the wall clock has gone back.
-// Never here: deciding whether an authorization is still good.
+// An in-memory index of valid authorizations by account and name (RFC 8555 §7.1.4), so that an
+// order for a new name needs no database read. When it is full, the oldest names move to a Bloom
+// filter, at a few bits each instead of about 300 bytes. Callers must still check the record.
+// Invariant: if a name is not found and `mayHaveMore` is false, it has no valid authorization, even
+// if the wall clock has gone back.
 
 import type { Draft } from '../crdt/record.ts';
 import { BloomFilter } from '../lib/bloom-filter.ts';
@@ -16,11 +15,11 @@ interface IndexEntry {
 
 export class ReusableAuthorizations {
   readonly #limit: number;
-  /** The valid ones of a name, by their expiry: the last lasts longest. */
+  /** The valid authorizations for each name, sorted by expiry. */
   readonly #byName = new Map<string, readonly IndexEntry[]>();
   #size = 0;
   #isLoaded = false;
-  /** The names that were dropped although they may still be valid, until this moment. */
+  /** Evicted names, which may have valid authorizations until `#droppedUntilMs`. */
   readonly #dropped: BloomFilter;
   #droppedUntilMs = 0;
   /**
@@ -51,7 +50,7 @@ export class ReusableAuthorizations {
     return this.#byName.get(keyOf(account, name))?.at(-1)?.id;
   }
 
-  /** Takes note of an authorization as it was just written or read. */
+  /** Indexes an authorization that was just written or read. */
   write(authorization: Draft, nowMs: number): void {
     this.#prunedAtMs = Math.max(this.#prunedAtMs, nowMs);
     const { account } = authorizationSpec(authorization);
@@ -70,7 +69,7 @@ export class ReusableAuthorizations {
     if (this.#size > this.#limit) this.#dropOldest(nowMs);
   }
 
-  /** Takes note of one of many that were merged at once: nothing makes room for it. */
+  /** Indexes an authorization from a bulk merge. New names go to the filter and evict nothing. */
   pass(authorization: Draft, nowMs: number): void {
     this.#prunedAtMs = Math.max(this.#prunedAtMs, nowMs);
     const { account } = authorizationSpec(authorization);

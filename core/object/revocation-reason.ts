@@ -1,11 +1,11 @@
-// Why a certificate is revoked (RFC 5280 §5.3.1): the names, and the codes a client or an operator
-// may give. Invariant: codes are stored and signed, so none ever changes.
+// Revocation reasons (RFC 5280 §5.3.1): the names and codes that a client or an operator may give.
+// Invariant: the codes are stored and signed, so they never change.
 
 import type { Json } from '../lib/json.ts';
 
 /**
- * 7 does not exist. 8 is removeFromCRL: on a whole list OpenSSL and others take it to mean that the
- * certificate is good.
+ * 7 is unassigned. 8 (removeFromCRL) is omitted: in a full CRL, OpenSSL and others take it to mean
+ * that the certificate is good.
  */
 export const REVOCATION_REASONS = {
   unspecified: 0,
@@ -21,14 +21,14 @@ export const REVOCATION_REASONS = {
 
 const CODES: ReadonlySet<Json | undefined> = new Set(Object.values(REVOCATION_REASONS));
 
-/** As RFC 5280 calls it; undefined for a code that it does not have. */
+/** The RFC 5280 name of a code; undefined if it is not one of these. */
 export function reasonName(code: unknown): string | undefined {
   return Object.entries(REVOCATION_REASONS).find(([, each]) => each === code)?.[0];
 }
 
 /**
- * Fields of a line about a revocation, as people read them: with the name in place of the code, which
- * programs get. Lines of older versions have the code alone.
+ * The fields of a revocation's audit line for display, with the reason's name instead of its code.
+ * Lines from older versions have only the code.
  */
 export function withReasonName(fields: { readonly [name: string]: unknown }): typeof fields {
   const name = reasonName(fields['reason']);

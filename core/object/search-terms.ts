@@ -1,9 +1,8 @@
-// What operators find records by that a database cannot select by its columns: each name of a
-// certificate, its account, its key; the contacts of an account; why something failed, and when.
-// A term is a field and its value, `name:www.example.com`, and stands beside a time by which what is
-// found is sorted. Terms are written with their record, and a new version replaces the old one's terms.
-// Only `failed:` terms are history: they outlive their record, for the statistics.
-// Invariant: a pure function of the record's fields. Never here: SQL.
+// Search terms, for queries that the record columns cannot answer: a certificate's names, account
+// and key, an account's contacts, and why and when something failed. A term is a field and a value,
+// such as `name:www.example.com`, with a time to sort by. Terms are written with their record and
+// replace those of its previous version. Only `failed:` terms outlive their record, for statistics.
+// Invariant: the terms are a pure function of the record's fields. The SQL is in the shell.
 
 import { valueOf } from '../crdt/lattice.ts';
 import type { Record } from '../crdt/record.ts';
@@ -11,13 +10,13 @@ import type { Json } from '../lib/json.ts';
 
 export interface SearchTerm {
   readonly term: string;
-  /** Unix ms. Of a certificate its end, but for `issued`; of all others when they were made. */
+  /** Unix ms. A certificate's notAfter (notBefore for `issued`), or else the creation time. */
   readonly atMs: number;
 }
 
-/** Fields of terms, and what their time is. Those without a value stand alone. */
+/** The fields of terms. Those without a colon take no value. */
 export const TERMS = {
-  /** Of certificates, sorted by their end. */
+  /** Certificates, sorted by notAfter. */
   name: 'name:',
   account: 'account:',
   key: 'key:',
@@ -25,19 +24,19 @@ export const TERMS = {
   revoked: 'revoked',
   recall: 'recall:',
   replaced: 'replaced',
-  /** Of certificates, sorted by their beginning. */
+  /** Certificates, sorted by notBefore. */
   issued: 'issued',
-  /** Of accounts. */
+  /** Accounts. */
   opened: 'opened',
   contact: 'contact:',
   thumbprint: 'thumbprint:',
-  /** Of authorizations and orders that came to nothing, with the type of the problem. */
+  /** Failed authorizations and orders, with the problem type. */
   failed: 'failed:',
 } as const;
 
-/** Longer ones are found by their beginning. */
+/** Longer terms are truncated, and so match by prefix. */
 export const MAX_TERM_LENGTH = 250;
-/** More names than any order may have; a peer that sends more is not listened to for so long. */
+/** Enough for any order's names. Extra values from a peer are ignored. */
 export const MAX_VALUES = 100;
 
 const PROBLEM = /^urn:ietf:params:acme:error:(\w{1,40})$/;
@@ -66,7 +65,7 @@ export function searchTermsOf({ kind, fields }: Omit<Record, 'dot'>): readonly S
 export function mayDropTerms({ kind, fields }: Omit<Record, 'dot'>): boolean {
   if (kind === 'certificate') return fields['recall'] !== undefined;
   if (kind !== 'account') return false;
-  // The stamps differ after an update, and after two nodes have created the same account.
+  // The timestamps differ after an update, or if two nodes have created the same account.
   const stampOf = (field: string): Json | undefined => membersOf(fields[field])['at'];
   return stampOf('contact') !== stampOf('made') || stampOf('key') !== stampOf('made');
 }
@@ -102,7 +101,7 @@ function ofFailure({ createdMs }: Members, fields: Record['fields']): readonly S
   return at(createdMs, TERMS.failed, name);
 }
 
-/** Nothing where a peer has sent something else than a time or a text. */
+/** Returns no term if a peer has sent an invalid time or value. */
 function at(atMs: Json | undefined, field: string, value: Json = ''): readonly SearchTerm[] {
   if (!isTime(atMs) || typeof value !== 'string') return NONE;
   if (value === '' && field.endsWith(':')) return NONE;
@@ -118,7 +117,7 @@ function isTime(atMs: Json | undefined): atMs is number {
   return Number.isSafeInteger(atMs) && (atMs as number) >= 0;
 }
 
-/** Names and contacts are found in whatever case they are typed; hashes and ids are exact. */
+/** Names and contacts are case-insensitive; hashes and ids are exact. */
 export function foldTerm(field: string, value: string): string {
   return field === TERMS.name || field === TERMS.contact ? value.toLowerCase() : value;
 }

@@ -1,7 +1,7 @@
-// Whether somebody is the operator he says he is, and what he may do. The shell has looked at what
-// he showed; here is what the records say of it now.
-// Invariant: a disabled or deleted operator is nobody, from the moment this node has heard of it;
-// every refusal is the same, so that nobody learns which operators there are.
+// Authenticates an operator and returns their rights. The shell has verified the credential's form,
+// and this checks it against the current records.
+// Invariant: a disabled or deleted operator is rejected as soon as this node knows of it. All
+// rejections look the same, so they do not reveal which operators exist.
 
 import type { Transaction } from '../contract/akamu.ts';
 import type { OperatorCommand, OperatorProof } from '../contract/operator-command.ts';
@@ -11,7 +11,7 @@ import { casOf, roleOf } from '../object/operator-rights.ts';
 import { storedStatus } from '../object/records.ts';
 import { done, refusal } from '../runtime/result.ts';
 
-/** Characters of a credential's hash by which a session knows with which token it began. */
+/** The length of the hash prefix that ties a session to the token that opened it. */
 export const MARK_LENGTH = 16;
 
 const NOBODY = refusal(
@@ -32,7 +32,7 @@ export function identify(
   const operator = operatorOf(tx, proof);
   const hash = operator === undefined ? '' : hashOf(operator, 'credential');
   if (operator === undefined || !isProven(tx, operator, hash, proof)) {
-    // A token that was made on another node a moment ago is good here as well.
+    // Sync first, so that a token that was just created on another node works here too.
     if (proof.kind === 'token' && !isGone(operator) && !isHereOnly) tx.syncBarrier('a refusal');
     return NOBODY;
   }
@@ -40,14 +40,14 @@ export function identify(
   const role = roleOf(operator);
   if (role === undefined) return UNKNOWN_ROLE;
   const mark = hash.slice(0, MARK_LENGTH);
-  // A session that begins now comes after those that were ended, also where this clock is behind.
+  // A new session must start after those that were ended, even if this clock is behind.
   const { ended } = operator.fields;
   const sinceMs = Math.max(tx.now.wallMs, typeof ended === 'number' ? ended + 1 : 0);
   const name = operatorName(operator);
   return done({ id: operator.id, name, role, cas: casOf(operator) ?? null, mark, sinceMs });
 }
 
-/** Disabled or deleted: nothing that others know changes that. */
+/** Disabled or deleted. Both are final, so there is no need to ask peers. */
 function isGone(operator: Draft | undefined): boolean {
   return operator !== undefined && storedStatus(operator, 'status') !== 'active';
 }
@@ -62,7 +62,7 @@ function operatorOf(tx: Transaction, proof: OperatorProof): Draft | undefined {
 
 function isProven(tx: Transaction, operator: Draft, hash: string, proof: OperatorProof): boolean {
   switch (proof.kind) {
-    // Of 256 random bits: how long a comparison of their hashes takes tells nothing of use.
+    // Tokens are 256 random bits, so the timing of this hash comparison reveals nothing useful.
     case 'token':
       return hash !== '' && hash === proof.credential;
     case 'session': {
@@ -75,7 +75,7 @@ function isProven(tx: Transaction, operator: Draft, hash: string, proof: Operato
   }
 }
 
-/** One of another CA can have the number of one of ours; then its owner needs another. */
+/** A foreign certificate with the serial of a revoked one is rejected too, and must be replaced. */
 function isRevoked(tx: Transaction, { serial }: { readonly serial: string }): boolean {
   const known = /^(?:[0-9a-f]{2}){1,20}$/.test(serial) ? tx.get('certificate', serial) : undefined;
   return known !== undefined && storedStatus(known, 'status') === 'revoked';

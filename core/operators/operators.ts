@@ -1,7 +1,6 @@
-// Operators as they lie in records: who may administer the CA, and as what. A record is known by an
-// id that is drawn for it; names are for people, and two sides of a partition can give one twice.
-// Invariant: of a token only its hash is here; who was disabled stays so for good, on every node that
-// has heard of it. Never here: what a token looks like, sessions of browsers (server/admin).
+// Commands that create, change, disable and delete operators. Records have random ids, because both
+// sides of a partition can assign the same name. Tokens and sessions are in server/admin.
+// Invariant: only a token's hash is stored, and disabling an operator is permanent.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
@@ -17,9 +16,9 @@ import { storedStatus } from '../object/records.ts';
 import { done, peersUnreachable, refusal } from '../runtime/result.ts';
 import { hadOperator } from './tokenless.ts';
 
-/** What people can read and type; nothing invisible, and no space at either end. */
+/** Printable characters, with no space at either end. */
 const NAME = /^[^\p{C}\p{Z}](?:[^\p{C}]{0,62}[^\p{C}\p{Z}])?$/u;
-/** Who the log names when whoever is on the host asks. */
+/** The actor that is logged for commands from the local host. */
 const LOCAL = 'local operator';
 const NOT_FOUND = refusal(
   'not_found',
@@ -38,7 +37,7 @@ const CREDENTIALS = [
   ['certificate', 'operator-certificate-changed'],
 ] as const;
 
-/** What is wanted of an operator that there is. */
+/** A command about an existing operator. */
 type Change = Exclude<
   OperatorCommand,
   { readonly kind: 'identify' | 'operators' | 'create-operator' }
@@ -70,7 +69,7 @@ export function createOperator(
     const fix = 'use 1 to 64 printable characters, such as jane or jane@example.com';
     return refusal('invalid_request', 'invalid operator name', fix);
   }
-  // Two sides of a partition may still give a name twice; commands then ask for the id.
+  // Both sides of a partition may still assign the same name. Commands then require the id.
   tx.syncBarrier('a key is bound');
   const all = operatorsOf(tx);
   if (isFirst && (all.length > 0 || hadOperator(tx))) {
@@ -107,15 +106,15 @@ export function createOperator(
 }
 
 /**
- * Whether this would leave no administrator, or no operator at all. Two sides of a partition can
- * still bring that about together.
+ * Whether this would leave no administrator, or no operator at all. Changes on both sides of a
+ * partition can still combine to cause that.
  */
 function leavesNobody(tx: Transaction, operator: Draft, command: Change): boolean {
   const isDeleted = command.kind === 'delete-operator';
   const { role = 'administrator' } = command.kind === 'change-operator' ? command : {};
   const isLost = isDeleted || command.kind === 'disable-operator' || role !== 'administrator';
   if (!isLost || (!isDeleted && !isAdministrator(operator))) return false;
-  // Another node may have let go of the others a moment ago.
+  // Another node may have just removed the other administrators.
   tx.syncBarrier('a key is bound');
   const others = operatorsOf(tx).filter(({ id }) => id !== operator.id);
   return others.length === 0 || (isAdministrator(operator) && !others.some(isAdministrator));
@@ -155,7 +154,7 @@ function change(tx: Transaction, operator: Draft, command: Change, by: string) {
     );
   }
   if (command.kind === 'end-sessions') {
-    // Whatever this clock says: the session that asks for it is over as well.
+    // End the requesting session too, even if this clock is behind.
     tx.put('operator', id, { ended: Math.max(tx.now.wallMs, command.sinceMs) });
     audit(tx, { kind: 'logged-out', operator: about.operator, id });
     return done(about);
@@ -192,12 +191,12 @@ function edit(
   return done(shownOperator(tx.get('operator', id)!));
 }
 
-/** Sorted, so that there is one text for it. */
+/** Sorted and deduplicated, so that the stored text is canonical. */
 function limitOf(cas: readonly string[] = []): readonly string[] | undefined {
   return cas.length === 0 ? undefined : [...new Set(cas)].sort();
 }
 
-/** What else these roles may do is about all CAs. */
+/** Higher roles have rights that affect all CAs, so they cannot be restricted. */
 function isLimitable(role: Role, cas: readonly string[] | undefined): boolean {
   return cas === undefined || !mayAct(role, 'ca_operations');
 }

@@ -1,6 +1,6 @@
-// Tasks that wait for the database.
-// Invariant: when a load ends, everything that it read is cached. A task whose client has gone is
-// not resumed. Loads can evict each other's records, so a task that keeps missing gets all at once.
+// Tasks that wait for the database. Loads can evict each other's records, so a task that keeps
+// missing the cache gets all its records in one load.
+// Invariant: when a load ends, all it read is cached. A task whose client has gone is not resumed.
 
 import { keyText, type RecordKey } from '../crdt/record.ts';
 import type { ReplicaState } from '../crdt/replica.ts';
@@ -24,7 +24,7 @@ export class Loads<T extends Task> {
     return this.#parked.size;
   }
 
-  /** Parks a task until the database has answered. `replica`: the state of this instant. */
+  /** Parks a task until its load completes. `replica` is the current replica state. */
   begin(task: T, miss: Miss, replica: ReplicaState): Load {
     task.loads++;
     assert(task.loads <= LIMITS.loadsPerInput, `an input never had what it needs: ${task.name}`);
@@ -34,13 +34,13 @@ export class Loads<T extends Task> {
     const load = this.#cache.beginLoad();
     const asked = { kind: 'load', load, keys, selections, ranges } as const;
     this.#parked.set(load, { task, asked });
-    // Rows are of the instant at which they are asked for, and so must be what is said about them:
-    // of the first such instant, where more rows are asked for later.
+    // Rows reflect the time of the request, so the replica state that describes them must too. If
+    // more rows are requested later, keep the state from the first request.
     task.memory.snapshot ??= replica;
     return asked;
   }
 
-  /** Takes in what a load brought. Returns the task that goes on now, if somebody waits for it. */
+  /** Caches the results of a load. Returns the task to resume, unless it was abandoned. */
   end(load: number, loaded: Loaded): readonly T[] {
     const parked = this.#parked.get(load);
     assert(parked !== undefined, 'a load that was asked for');

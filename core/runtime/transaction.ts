@@ -1,6 +1,6 @@
-// What a handler works with: a consistent view of the records, the clocks, and a place for effects.
-// Nothing counts until the node commits it. A read that is not cached throws a Miss, and the handler
-// runs again from the start once the record is loaded.
+// A handler's interface to the node: a consistent view of the records, the clocks, and its effects.
+// Nothing takes effect until the node commits it. A read that is not cached throws a Miss, and the
+// handler runs again from the start once the record is loaded.
 // Invariant: a handler that does not finish leaves no trace.
 
 import type { RangeQuery, Selection } from '../crdt/columns.ts';
@@ -37,7 +37,7 @@ export class NeedsBarrier {
   }
 }
 
-/** Thrown through a handler by a read that is not warm. Only the node catches it. */
+/** Thrown through a handler on a cache miss. Only the node catches it. */
 export class Miss {
   readonly keys: readonly RecordKey[];
   readonly selections: readonly Selection[];
@@ -95,7 +95,7 @@ export function freshMemory({ wallMs }: Now, entropy?: Uint8Array): Memory {
   };
 }
 
-/** Rows that were read are read anew in the next run. */
+/** Discards the loaded rows, so that the next attempt reads them again. */
 export function forgetRows(memory: Memory): void {
   memory.selections.clear();
   memory.snapshot = undefined;
@@ -158,13 +158,13 @@ export class Transaction<A extends App = App> implements Store {
     return this.#drafts ?? NO_DRAFTS;
   }
 
-  /** These records were there at the start; `isAll`: and no others that were not told of before. */
+  /** Reports keys that were stored at startup. `isAll`: this call completes the list. */
   know(keys: readonly RecordKey[], isAll: boolean): void {
     for (const key of keys) this.#cache.know(key);
     if (isAll) this.#cache.knowAll();
   }
 
-  /** The record as this handler has it, or undefined when there is none. Throws Miss when cold. */
+  /** A record with this transaction's writes applied, or undefined. Throws Miss if not cached. */
   get(kind: string, id: string): Draft | undefined {
     const key = { kind, id };
     // Most handlers only read, and most reads come before any write.
@@ -175,12 +175,12 @@ export class Transaction<A extends App = App> implements Store {
     return found ?? undefined;
   }
 
-  /** The stored version if it is warm: null when there is none, undefined when it has to be loaded. */
+  /** The cached stored version: null if there is no record, undefined if it is not cached. */
   peek(key: RecordKey): Record | null | undefined {
     return this.#cache.get(key);
   }
 
-  /** The stored version, without what this handler has written. Throws Miss when cold. */
+  /** The stored version, without this transaction's writes. Throws Miss if not cached. */
   stored(key: RecordKey): Record | undefined {
     const found = this.#cache.get(key);
     if (found === undefined) throw new Miss([key], []);
@@ -193,12 +193,12 @@ export class Transaction<A extends App = App> implements Store {
     return keys.map((key) => this.stored(key));
   }
 
-  /** The replica that belongs to the rows `select` and `ranges` gave. */
+  /** The replica state that matches the rows from `select` and `ranges`. */
   get snapshot(): ReplicaState {
     return this.memory.snapshot ?? this.replica;
   }
 
-  /** Rows of origins, all of the same instant: `snapshot`. */
+  /** The rows in these ranges of dots, all as of `snapshot`. */
   ranges(ranges: readonly RangeQuery[]): readonly (readonly Record[])[] {
     const { memory } = this;
     const found: (readonly Record[])[] = [];
@@ -210,13 +210,13 @@ export class Transaction<A extends App = App> implements Store {
       if (rows === undefined) throw new Miss([], [], ranges);
       found.push(rows);
     }
-    // Rows from memory are of this instant, and stay so if the input is run again.
+    // Pin rows from memory to this snapshot, in case the input runs again.
     memory.snapshot ??= this.replica;
     remember(memory, new Miss([], [], ranges), { records: [], selections: [], ranges: found });
     return found;
   }
 
-  /** Has rows that were read before be read anew; false when that was done too often already. */
+  /** Discards the loaded rows so that they are read again. False once the retry limit is hit. */
   forgetRows(): boolean {
     forgetRows(this.memory);
     return ++this.memory.rereads <= LIMITS.rereads;
@@ -253,14 +253,14 @@ export class Transaction<A extends App = App> implements Store {
     this.emit({ kind: 'mark', name });
   }
 
-  /** Makes all of these warm at once, so that a handler misses once and not for each. */
+  /** Loads all of these in one batch, so that the handler misses the cache at most once. */
   need(keys: readonly RecordKey[], selections: readonly Selection[] = []): void {
     const stored = keys.filter((key) => !this.drafts.has(keyText(key)));
     const isCold = stored.some((key) => this.#cache.get(key) === undefined);
     const open = selections.filter((selection) => {
       return !this.memory.selections.has(selectionText(selection));
     });
-    // All of them, or while some come others may go: one load has to bring what one run needs.
+    // Request all keys, not just the missing ones: loading those could evict the others.
     if (isCold || open.length > 0) throw new Miss(isCold ? stored : [], open);
   }
 
@@ -270,24 +270,24 @@ export class Transaction<A extends App = App> implements Store {
     this.create(kind, id, { ...before?.fields, ...fields });
   }
 
-  /** Writes a record whose id was drawn here and now, so that nothing needs to be looked up. */
+  /** Writes a record without looking it up first, such as one with a newly generated id. */
   create(kind: string, id: string, fields: Fields): void {
     const draft = { kind, id, fields };
     this.#drafts ??= new Map();
     this.#drafts.set(keyText(draft), draft);
   }
 
-  /** Removes an expired record for good. */
+  /** Permanently removes an expired record. */
   forget(key: RecordKey): void {
     this.forgotten.push(key);
   }
 
-  /** Runs again whoever waits for this record, although it was not written. */
+  /** Wakes the tasks that wait for this key, without writing it. */
   notify(key: RecordKey): void {
     this.notified.push(key);
   }
 
-  /** Records of the database, as of when the input first ran; each is warm afterwards. */
+  /** Rows from the database, as of the first attempt that asked. Each is cached afterwards. */
   select(selection: Selection): readonly Record[] {
     const found = this.memory.selections.get(selectionText(selection));
     if (found === undefined) throw new Miss([], [selection]);
@@ -315,7 +315,7 @@ export class Transaction<A extends App = App> implements Store {
   }
 }
 
-/** Remembers what a load, or the memory of the node, brought for this input. */
+/** Keeps the rows from a load, or from the node's memory, for this input's later attempts. */
 export function remember(memory: Memory, miss: Miss, loaded: Loaded): void {
   if (miss.selections.length + miss.ranges.length === 0) return;
   if (memory.selections === NO_ROWS) memory.selections = new Map();
@@ -335,7 +335,7 @@ function isDeferred(effect: GossipEffect): effect is Deferred {
   );
 }
 
-/** Never the text of a selection, which begins with a brace. */
+/** Cannot collide with the text of a selection, which starts with a brace. */
 function rangeText({ origin, afterSeq, limit }: RangeQuery): string {
   return `${origin}/${afterSeq}/${limit}`;
 }

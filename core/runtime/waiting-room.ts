@@ -1,10 +1,10 @@
 // Tasks that wait for a record to change, each with a timeout.
-// Invariant: a task leaves exactly once: when its key changes, on timeout, or when its client has gone.
+// Invariant: a task leaves exactly once: when its key changes, on timeout, or when it is abandoned.
 
 import { keyText, type RecordKey } from '../crdt/record.ts';
 import type { Memory } from './transaction.ts';
 
-/** An input or a page of a task, on its way through the node. */
+/** An input, or one page of a job, that the node is processing. */
 export interface Task {
   /** For error messages. */
   readonly name: string;
@@ -34,7 +34,7 @@ export class WaitingRoom<T extends Task> {
     return this.#size;
   }
 
-  /** Until a moment, or until it has to be answered. */
+  /** Waits until `monoMs` or the task's deadline, whichever is earlier. */
   enter(task: T, key: RecordKey, monoMs: number): void {
     const untilMonoMs = Math.min(monoMs, task.memory.deadlineMonoMs);
     const waiting = { task, key: keyText(key), untilMonoMs };
@@ -51,7 +51,7 @@ export class WaitingRoom<T extends Task> {
     return this.#remove(this.#byKey.get(keyText(key)) ?? []);
   }
 
-  /** The tasks whose time is over. */
+  /** The tasks that have timed out. */
   expire(monoMs: number): readonly T[] {
     const all = [...this.#byKey.values()].flatMap((waiting) => [...waiting]);
     return this.#remove(all.filter(({ untilMonoMs }) => untilMonoMs <= monoMs));

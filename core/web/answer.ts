@@ -1,6 +1,6 @@
-// What a handler wants answered, and how that becomes a response: status, JSON, links (RFC 8288),
-// the headers every ACME answer carries (RFC 8555 §6.5, §7.1) and CORS.
-// Invariant: every problem document the server sends is made here.
+// Renders a handler's result as a response: status, JSON, links (RFC 8288), the standard ACME
+// headers (RFC 8555 §6.5, §7.1) and CORS.
+// Invariant: every problem document that the server sends is built here.
 
 import type { WebResponse } from '../contract/effect.ts';
 import { LIMITS } from '../contract/limits.ts';
@@ -25,7 +25,7 @@ export interface Link {
   readonly rel: string;
 }
 
-/** A handler answers, or asks to be run again when a record has changed, at the latest in `ms`. */
+/** A handler responds, or asks to run again when a record changes or after `ms`. */
 export type Outcome =
   | { readonly kind: 'answer'; readonly answer: Answer }
   | { readonly kind: 'wait'; readonly key: RecordKey; readonly ms: number };
@@ -57,7 +57,6 @@ export interface Framing {
   readonly problem?: string | undefined;
 }
 
-/** The response to send. */
 export function renderAnswer(policy: Policy, answer: Answer, framing: Framing): WebResponse {
   const headers: (readonly [string, string])[] = [['Access-Control-Allow-Origin', '*']];
   const { body = '', contentType } = answer;
@@ -66,7 +65,7 @@ export function renderAnswer(policy: Policy, answer: Answer, framing: Framing): 
   else if (contentType !== undefined) headers.push(['Content-Type', contentType]);
   if (framing.nonce !== undefined) headers.push(['Replay-Nonce', framing.nonce]);
   if (framing.nonce !== undefined) headers.push(['Cache-Control', 'no-store']);
-  // The edge leaves CORS out where the request names no origin.
+  // The HTTP layer omits the CORS headers if the request has no Origin.
   else headers.push(['Vary', 'Origin']);
   if (answer.location !== undefined) headers.push(['Location', answer.location]);
   if (framing.indexLink) headers.push(['Link', `<${policy.baseUrl}/acme/directory>;rel="index"`]);
@@ -85,18 +84,18 @@ export function renderAnswer(policy: Policy, answer: Answer, framing: Framing): 
   return framing.problem === undefined ? response : { ...response, problem: framing.problem };
 }
 
-/** The type of problem it reports. */
+/** The problem type of a busy response. */
 export const BUSY = 'serverInternal';
 
-/** The answer of a node that cannot take a request now: 503 with Retry-After. */
+/** The response of a node that cannot take a request now: 503 with Retry-After. */
 export function busyAnswer(why: string): Answer {
   const error = problem(BUSY, why, { status: 503 });
   return { ...problemAnswer(error), retryAfterSecs: LIMITS.retryAfterSecs };
 }
 
 /**
- * The same to a request that is turned away before its handler has come to an end. To a POST it
- * carries a nonce like any other (RFC 8555 §6.5), for the request may have spent one.
+ * The same for a request that is rejected before its handler finishes. A response to a POST still
+ * needs a nonce (RFC 8555 §6.5), because the request may have spent one.
  */
 export function busyResponse(policy: Policy, nonce: string | undefined, why: string): WebResponse {
   return renderAnswer(policy, busyAnswer(why), {

@@ -1,22 +1,21 @@
-// The algorithms a JWS may be signed with: signatures (RFC 7518 §3, RFC 8037 §3.1, RFC 9864 §2.2,
-// RFC 9964 §5) and, for external account bindings only, MACs (RFC 8555 §7.3.4).
-// Invariant: one row says everything about an algorithm; who verifies or refuses reads it here.
-// Never here: cryptography, `none`.
+// The supported JWS algorithms: signatures (RFC 7518 §3, RFC 8037 §3.1, RFC 9864 §2.2, RFC 9964 §5)
+// and, for external account bindings only, MACs (RFC 8555 §7.3.4). `none` is not supported.
+// Invariant: this table is the only description of each algorithm. Cryptography is in the shell.
 
 import type { Jwk } from '../contract/primitives.ts';
 
 export interface SignatureAlgorithm {
-  /** Key type of the JWK that fits. */
+  /** The required key type of the JWK. */
   readonly kty: string;
-  /** What the JWK's `crv` (EC, OKP) or `alg` (AKP) has to be. RSA keys have no such member. */
+  /** The required `crv` (EC, OKP) or `alg` (AKP) of the JWK. RSA keys have no such member. */
   readonly variant?: string;
   /** Hash that is signed, where the scheme takes one as a parameter. */
   readonly hash?: 'sha256' | 'sha384' | 'sha512';
-  /** Bytes of every signature; an RSA signature is as long as the modulus. */
+  /** The signature length in bytes. An RSA signature is as long as the modulus. */
   readonly signatureLength?: number;
 }
 
-/** Signature algorithms by their JWS name, most usual first: the order clients are told them in. */
+/** Signature algorithms by JWS name, most common first. Errors list them in this order. */
 export const SIGNATURE_ALGORITHMS = {
   ES256: { kty: 'EC', variant: 'P-256', hash: 'sha256', signatureLength: 64 },
   ES384: { kty: 'EC', variant: 'P-384', hash: 'sha384', signatureLength: 96 },

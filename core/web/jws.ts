@@ -1,8 +1,8 @@
-// The JSON Web Signatures ACME requests travel in (RFC 8555 §6.2; RFC 7515): the request itself,
-// the inner JWS of a key change (§7.3.5) and the external account binding (§7.3.4).
-// Invariant: nothing outside the protected header and the payload, which the signature covers, is
-// ever looked at; whatever two readers could understand differently is refused.
-// Never here: nonce and account lookup, comparing `url` with what was requested, cryptography.
+// Parses and verifies the JSON Web Signatures of ACME (RFC 8555 §6.2; RFC 7515): the request, the
+// inner JWS of a key change (§7.3.5) and the external account binding (§7.3.4). The nonce, the
+// account and `url` are checked in core/acme/request.ts.
+// Invariant: only the signed parts, the protected header and the payload, are ever used. Input that
+// two parsers could read differently is rejected.
 
 import type { Jwk, Primitives } from '../contract/primitives.ts';
 import { equalBytes, fromBase64Url, textFromBase64Url } from '../lib/bytes.ts';
@@ -20,7 +20,7 @@ import {
 import { optionalMember } from './member.ts';
 import { type Problem, problem } from './problem.ts';
 
-/** A JWS whose form is right. Nothing in it is trustworthy before its signature was verified. */
+/** A well-formed JWS. Its contents are untrusted until the signature is verified. */
 export interface Jws {
   readonly alg: string;
   readonly url: string;
@@ -48,7 +48,7 @@ const NONCE = /^[A-Za-z0-9_-]*$/;
 /** Reads the body of a POST (RFC 8555 §6.2). Throws malformed, badSignatureAlgorithm, badNonce. */
 export function parseOuter(body: string): OuterJws {
   const jws = readJws(readObject('the request body', body), 'signature');
-  // §6.5 lets a client try again only on badNonce, and that answer brings the nonce it lacks.
+  // §6.5: clients retry only on badNonce, and that response gives them the nonce they lack.
   if (jws.nonce === undefined) throw problem('badNonce', 'the JWS has no nonce (RFC 8555 §6.5)');
   return jws as OuterJws;
 }
@@ -86,13 +86,13 @@ export function parsePayload(jws: Jws): JsonObject {
 /** Verifies with a key that passed `readKey`; throws malformed unless the signature is good. */
 export function verifyJws(jws: Jws, jwk: Jwk, primitives: Pick<Primitives, 'verify'>): void {
   const algorithm = signatureAlgorithm(jws.alg);
-  // Both the algorithm and the key are ones we support, so badSignatureAlgorithm with its list
-  // would send the client in a circle: the two contradict each other, which is malformed.
+  // The algorithm and the key are both supported, so badSignatureAlgorithm with its list would send
+  // the client in a circle. They contradict each other, which is malformed.
   if (algorithm === undefined || !keyFits(algorithm, jwk)) {
     const fitting = algorithmsFor(jwk).join(' or ') || 'an algorithm that is not supported';
     throw malformed(`"alg" is "${jws.alg}", but this key requires ${fitting}`);
   }
-  // §6.2 names no type for a wrong signature; Boulder and Pebble say malformed, clients know that.
+  // §6.2 defines no type for a bad signature. Boulder and Pebble use malformed, so we do too.
   if (!primitives.verify(jws.alg, jwk, jws.signingInput, jws.signature)) {
     throw malformed('the JWS signature does not verify with this key');
   }
@@ -124,9 +124,9 @@ export function verifyExternalAccountBinding(
   }
 }
 
-/** The one path by which every JWS is read; `use` says which algorithms it may name. */
+/** Parses every kind of JWS. `use` selects the algorithms that it may name. */
 function readJws(members: JsonObject, use: 'signature' | 'mac'): Jws {
-  // RFC 7515 §7.2.1 has other members ignored; these two would be a second, unprotected voice.
+  // RFC 7515 §7.2.1 says to ignore unknown members, but these two could carry unsigned headers.
   if (Object.hasOwn(members, 'header')) {
     throw malformed('the unprotected "header" is not allowed in ACME (RFC 8555 §6.2)');
   }
@@ -155,8 +155,8 @@ function readJws(members: JsonObject, use: 'signature' | 'mac'): Jws {
 
 function readAlgorithm(header: JsonObject, use: 'signature' | 'mac'): string {
   const alg = stringMember(header, 'alg');
-  // §6.2 forbids `none` and MACs without naming an error type. To us they are algorithms like any
-  // other that we do not support, and that type alone tells the client what to use instead.
+  // §6.2 forbids `none` and MACs without naming an error type. We treat them as unsupported
+  // algorithms, because only that error tells the client what to use instead.
   if (use === 'signature' && signatureAlgorithm(alg) === undefined) {
     throw unsupported(alg, SIGNATURE_ALGORITHM_NAMES);
   }
@@ -192,7 +192,7 @@ function readSigner(header: JsonObject): { readonly kid: string } | { readonly j
   return { jwk };
 }
 
-/** Of a signer named twice the empty value says nothing. */
+/** If both `kid` and `jwk` are present and one is empty, ignores the empty one. */
 function withoutEmpty(header: JsonObject): { readonly kid?: Json; readonly jwk?: Json } {
   const [kid, jwk] = ['kid', 'jwk'].map((name) => optionalMember(header, name));
   const isOne = (kid === undefined) !== (jwk === undefined);

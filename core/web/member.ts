@@ -1,6 +1,6 @@
-// Optional members of what clients send (RFC 8555 §7). Programs with typed objects write the empty
-// value of a type where they have nothing to say, Go's zero time for one: that is as good as no
-// member. Invariant: a list is never empty in this sense, since an empty one says something.
+// Reads optional members of request payloads (RFC 8555 §7). Statically typed clients send a type's
+// zero value for an unset field, such as Go's zero time, so that counts as absent.
+// Invariant: an empty list is never treated as absent, because it has a meaning.
 
 import { fromBase64Url, fromUtf8 } from '../lib/bytes.ts';
 import type { Json, JsonObject } from '../lib/json.ts';
@@ -12,7 +12,7 @@ const ZERO_TIME = /^0001-01-01T00:00:00/;
 
 const PEM = '-----BEGIN';
 
-/** The member, or undefined where there is none or an empty value. */
+/** The member; undefined if it is absent or a zero value. */
 export function optionalMember(payload: JsonObject, name: string): Json | undefined {
   const value = Object.hasOwn(payload, name) ? payload[name] : undefined;
   return isEmpty(value) ? undefined : value;
@@ -22,7 +22,7 @@ export function optionalString(payload: JsonObject, name: string): string | unde
   return optionalMember(payload, name) === undefined ? undefined : stringMember(payload, name);
 }
 
-/** Undefined only where there is no such member: for what the request is about. */
+/** For essential members: undefined only if it is absent, not if it is empty. */
 export function stringMember(payload: JsonObject, name: string): string | undefined {
   const value = payload[name];
   if (value === undefined || typeof value === 'string') return value;
@@ -44,7 +44,7 @@ export function optionalTime(payload: JsonObject, name: string): number | undefi
   return ms;
 }
 
-/** The DER in a member in unpadded base64url. Throws with what it is instead. */
+/** Decodes a member that holds DER in unpadded base64url. The error points out PEM. */
 export function derMember(text: string, name: 'csr' | 'certificate'): Uint8Array {
   const der = fromBase64Url(text);
   const start = der === undefined ? text : (fromUtf8(der.subarray(0, PEM.length)) ?? '');

@@ -1,8 +1,8 @@
-// Anti-replay nonces as tickets (RFC 8555 §6.5): a nonce names its issuer, the issuer's boot, its
-// number there, the issuer's position in its own event log and its age, under a MAC. So a forgery
-// costs nothing to refuse, and what has been spent is one bit in a ring.
-// Invariant: of every nonce `spend` accepts at most one use, whatever else happens.
-// Never here: redeeming a nonce of another node at its issuer (core/cluster/redeem.ts).
+// Anti-replay nonces (RFC 8555 §6.5). A nonce holds its issuer, the issuer's boot id, a counter,
+// the issuer's sequence number and the time of issue, under a MAC. So forgeries are cheap to
+// reject, and spent nonces take one bit each in a ring. core/cluster/redeem.ts handles nonces that
+// other nodes issued.
+// Invariant: each nonce can be spent at most once.
 
 import type { Context, NonceIdentity } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
@@ -11,7 +11,7 @@ import { assert } from '../lib/assert.ts';
 import { equalBytes, fromBase64Url, toBase64Url, toHex } from '../lib/bytes.ts';
 import { slot } from '../runtime/context.ts';
 
-/** Octets of the parts, in order; 45 bytes make 60 characters. */
+/** The size of each part in bytes, in order. 45 bytes encode to 60 characters. */
 const ISSUER = 8;
 const BOOT = 4;
 const COUNTER = 6;
@@ -25,7 +25,7 @@ export type NonceReading =
   | {
       readonly ok: false;
       readonly reason: string;
-      /** Of a genuine nonce that another node issued: who, in hexadecimal. */
+      /** For a genuine nonce from another node: its issuer, in hexadecimal. */
       readonly issuer?: string;
     };
 
@@ -34,10 +34,10 @@ export class NonceBook {
   readonly #primitives: Primitives;
   readonly #window: number;
   readonly #lifetimeMs: number;
-  /** One bit a nonce: spent. */
+  /** One bit per nonce, set once it is spent. */
   readonly #spent: Uint8Array;
   #issued = 0;
-  /** The last one whose MAC held: a request's nonce is read to find its node, and then to spend it. */
+  /** The last nonce verified. Each is read twice: to route the request, then to spend it. */
   #genuine: { readonly nonce: string; readonly body: Uint8Array } | undefined;
 
   constructor(identity: NonceIdentity, primitives: Primitives, window: number, lifetimeMs: number) {
@@ -56,7 +56,7 @@ export class NonceBook {
     return this.#issued;
   }
 
-  /** A new nonce; `position` is how far the node's own event log goes. */
+  /** A new nonce. `position` is the sequence number of this node's latest write. */
   issue(monoMs: number, position: number): string {
     const counter = ++this.#issued;
     this.#mark(counter, false);
@@ -71,7 +71,7 @@ export class NonceBook {
     return toBase64Url(ticket);
   }
 
-  /** Whether this nonce is good and unspent. Spends nothing. */
+  /** Checks that a nonce is valid and unspent, without spending it. */
   read(nonce: string, monoMs: number): NonceReading {
     const body = this.#bodyOf(nonce);
     if (body === undefined) return bad('this nonce was not issued by this server');
@@ -92,13 +92,13 @@ export class NonceBook {
     return { ok: true, counter };
   }
 
-  /** Uses up a nonce that `read` found good. */
+  /** Spends a nonce that `read` has accepted. */
   spend(counter: number): void {
     assert(!this.#isSpent(counter), 'a nonce is spent once');
     this.#mark(counter, true);
   }
 
-  /** How far the issuer's event log went when it issued this nonce, which `read` found good. */
+  /** The `position` at which a nonce was issued. `read` must have accepted it. */
   positionOf(nonce: string): number {
     const bytes = fromBase64Url(nonce);
     assert(bytes !== undefined && bytes.length === BODY + MAC, 'a nonce that was read');

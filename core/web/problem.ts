@@ -1,6 +1,6 @@
-// The problems an ACME server reports (RFC 8555 §6.7, RFC 8739 §6.3, RFC 9773 §7.4, profiles,
-// dns-persist-01, device attestation), one row each, and the error that carries one from pure code to
-// the web edge. Invariant: every refusal of a client's request is a Problem of this table.
+// The ACME problem types (RFC 8555 §6.7, RFC 8739 §6.3, RFC 9773 §7.4, profiles, dns-persist-01,
+// device attestation), and the exception that carries one from a handler to its response.
+// Invariant: every error response to a client is a Problem with a type from this table.
 
 import type { Relayed } from '../contract/effect.ts';
 import type { Identifier } from '../contract/identifier.ts';
@@ -9,7 +9,7 @@ import type { Json } from '../lib/json.ts';
 
 const URN = 'urn:ietf:params:acme:error:';
 
-/** Problem type -> HTTP status it is answered with unless the thrower says otherwise. */
+/** The default HTTP status of each problem type. */
 export const PROBLEMS = {
   accountDoesNotExist: 400,
   alreadyReplaced: 409,
@@ -53,13 +53,13 @@ export interface ProblemExtras {
   /** badSignatureAlgorithm lists what would be accepted (RFC 8555 §6.2). */
   readonly algorithms?: readonly string[];
   readonly subproblems?: readonly Subproblem[];
-  /** The members that may know better, and have to answer before it is said; see `circleOf`. */
+  /** Which peers must be synced with before this error is sent; see `coverageOf`. */
   readonly asks?: Coverage | 'nobody';
-  /** Only the maker of the object can tell. */
+  /** Only the object's creator can confirm this error. */
   readonly isForMaker?: boolean;
 }
 
-/** Of a refusal that may be for want of what another node has just written, and perhaps died. */
+/** For errors that may be due to a recent write on another node, even one that just crashed. */
 export const STALE: ProblemExtras = { asks: 'just gone' };
 
 /** One identifier's share of a problem (RFC 8555 §6.7.1). */
@@ -69,7 +69,7 @@ export interface Subproblem {
   readonly identifier?: Identifier;
 }
 
-/** A client's mistake, or bad luck. Thrown by pure code, rendered in one place. */
+/** An error to report to the client. Handlers throw it, and answer.ts renders it. */
 export class Problem extends Error {
   override readonly name = 'Problem';
   readonly type: ProblemType;
@@ -86,13 +86,13 @@ export class Problem extends Error {
   }
 }
 
-/** Who is asked before a refusal. Unless it says so itself: whatever is unknown is `STALE`. */
+/** Which peers to sync with before sending an error. Not-found errors default to `STALE`. */
 export function coverageOf({ type, status, extras }: Problem): Coverage | 'nobody' {
   const isUnknown = type === 'accountDoesNotExist' || type === 'orderNotReady' || status === 404;
   return extras.asks ?? (isUnknown ? 'just gone' : 'nobody');
 }
 
-/** Makes a Problem to throw: `throw problem('malformed', 'the payload is not JSON')`. */
+/** Creates a Problem to throw: `throw problem('malformed', 'the payload is not JSON')`. */
 export function problem(type: ProblemType, detail: string, extras: ProblemExtras = {}): Problem {
   return new Problem(type, detail, extras);
 }
@@ -110,14 +110,14 @@ export function problemDocument(error: Problem): { readonly [member: string]: Js
   };
 }
 
-/** The type of problem that an answer of another node reports, if it is one. */
+/** The problem type in a forwarded response, if it is a problem document. */
 export function problemIn({ status, body }: Relayed): ProblemType | undefined {
   if (status < 400 || typeof body !== 'string') return undefined;
   const type = /"type":"urn:ietf:params:acme:error:(\w+)"/.exec(body)?.[1] ?? '';
   return Object.hasOwn(PROBLEMS, type) ? (type as ProblemType) : undefined;
 }
 
-/** The `error` member of an order or challenge: as a document, kept as plain data in records. */
+/** The `error` member of an order or challenge: a problem document that is stored in records. */
 export function errorObject(
   type: ProblemType,
   detail: string,
