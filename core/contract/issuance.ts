@@ -1,7 +1,6 @@
-// The core's requests to the signer, and their results.
-// Invariant: the TBSCertificate depends only on the request and the CA, so two nodes that issue for
-// one order produce the same one. The serial is a PRF of the order and the CSR under a secret
-// derived from the CA, and the validity comes from the order.
+// The core's requests to the signer, and their results. Invariant: the TBSCertificate depends only
+// on the request and the CA, so all nodes issue the same one for an order. The serial is a PRF of
+// the order and the CSR under a CA-derived secret, and the validity comes from the order.
 
 import type { Identifier } from './identifier.ts';
 

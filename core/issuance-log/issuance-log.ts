@@ -101,9 +101,7 @@ export class IssuanceLog {
     this.hurry(this.askMonoMs);
   }
 
-  /**
-   * Backs off after a fruitless catch-up round: a peer may have reported a size that no node has.
-   */
+  /** Backs off after a fruitless catch-up round, in case a peer reported a false size. */
   concludeInquiry(isLonger: boolean, monoMs: number): void {
     this.inquiry = undefined;
     if (!isLonger) {

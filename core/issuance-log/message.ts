@@ -20,9 +20,7 @@ interface Standing {
 export type LogQuestion = Standing &
   (
     | { readonly kind: 'vote'; readonly question: Question }
-    /**
-     * Asks for the batch chosen at this index. `have`: the digest of the sender's accepted batch.
-     */
+    /** Asks for the batch chosen at this index. `have`: the digest of the sender's accepted one. */
     | { readonly kind: 'learn'; readonly have: string | null }
   );
 

@@ -27,9 +27,7 @@ function readText(text = ''): {
   return { owner, written: Number(written), left: Number(left) };
 }
 
-/**
- * Whether this node may have cast votes that its database lacks. `text` is the vote file, if any.
- */
+/** Whether this node may have cast votes that its database lacks. `text` is the vote file. */
 export function hasLostVotes(
   { voter, count }: Pick<DurableVotes, 'voter' | 'count'>,
   text: string | undefined,

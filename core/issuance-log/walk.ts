@@ -85,9 +85,7 @@ function lookAtNews(tx: Transaction, log: IssuanceLog): string | undefined {
   return next && `${next.origin} ${next.afterSeq}`;
 }
 
-/**
- * Scans a page of certificates after this serial. Returns the next cursor; undefined at the end.
- */
+/** Scans a page of certificates after this serial. Returns the next cursor, if any. */
 function lookAtAll(tx: Transaction, log: IssuanceLog, afterId: string): string | undefined {
   const { id } = log.policy;
   const selections = [

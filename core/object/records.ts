@@ -180,7 +180,7 @@ export function eabKeyOf(primitives: Look['primitives'], account: Draft): Record
   return { kind: 'eab', id: externalKeyId(primitives, kid) };
 }
 
-/** An EAB key's record id: the key ID, or its hash if it is too long or has other characters. */
+/** An EAB key's record id: the key ID, or its hash if it is too long or not printable ASCII. */
 export function externalKeyId(primitives: Look['primitives'], kid: string): string {
   if (kid.length <= MAX_ID && /^[\x21-\x7e]+$/.test(kid)) return kid;
   return `sha256=${toBase64Url(primitives.sha256(kid))}`;
