@@ -135,7 +135,7 @@ export class Faults {
         return;
       }
       case 'empty':
-        this.#exchange(machine, new Disk(), 'emptied', nowUs, decision.downUs);
+        this.#exchange(machine, new Disk(this.#world.schema), 'emptied', nowUs, decision.downUs);
         return;
       case 'damage': {
         const disk = Disk.of(damaged(machine.disk.image(), decision.pick, decision.loses));

@@ -9,10 +9,13 @@ import { planRecalls } from './actor/recalls.ts';
 import { planTasks } from './actor/server-tasks.ts';
 import type { MarkName } from './check/marks.ts';
 import { CHECKERS } from './invariant/all.ts';
+import { KV } from './kv/workload.ts';
 import { planFaults } from './plan/faults.ts';
 import { planMembers } from './plan/members.ts';
 import type { Options } from './plan/options.ts';
 import { type Plan, type Planner, planOf } from './plan/plan.ts';
+import { disabledOptions, type WorkloadName } from './plan/workload.ts';
+import type { Setup } from './run.ts';
 import type { ActorFactory } from './world/world.ts';
 
 export { CHECKERS };
@@ -68,6 +71,30 @@ export const REQUIRED_MARKS: readonly MarkName[] = [
 export const REQUIRED_MARKS_SEEDS = 100;
 
 /** The plan of a seed with everything that takes part by default. */
-export function defaultPlan(seed: number, overrides: Partial<Options> = {}): Plan {
-  return planOf(seed, overrides, PLANNERS);
+export function defaultPlan(
+  seed: number,
+  overrides: Partial<Options> = {},
+  workload: WorkloadName = 'acme',
+): Plan {
+  const { planners } = workloadOf({ workload });
+  const plan = planOf(seed, { ...overrides, ...disabledOptions(workload) }, planners);
+  return workload === 'acme' ? plan : { ...plan, workload };
+}
+
+export interface Workload extends Setup {
+  readonly planners: readonly Planner[];
+  readonly requiredMarks: readonly string[];
+}
+
+const WORKLOADS: { readonly [name in WorkloadName]: Workload } = {
+  acme: { planners: PLANNERS, actors: ACTORS, checkers: CHECKERS, requiredMarks: REQUIRED_MARKS },
+  kv: KV,
+};
+
+export function workloadOf({
+  workload = 'acme',
+}: {
+  readonly workload?: WorkloadName | undefined;
+}): Workload {
+  return WORKLOADS[workload];
 }

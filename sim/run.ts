@@ -14,11 +14,13 @@ import { type Decision, type Fault, happens, type Plan } from './plan/plan.ts';
 import { Simulation } from './simulation.ts';
 import { Recorder, type TraceSink } from './trace/recorder.ts';
 import { soundBuild } from './world/build.ts';
-import type { Build } from './world/environment.ts';
+import type { Build, Environment } from './world/environment.ts';
 import type { Actor, ActorFactory } from './world/world.ts';
 
 /** Who takes part in a run and who looks on. */
 export interface Setup {
+  /** The modules of each node, in place of Akamu's. */
+  readonly modules?: Environment['modules'];
   readonly actors: readonly ActorFactory[];
   readonly checkers: readonly CheckerFactory[];
   readonly traceSink?: TraceSink;
@@ -59,7 +61,7 @@ export function run(plan: Plan, cast: Setup): Result {
   );
   const crypto = cryptoOf(plan, cast);
   const build = cast.build?.(soundBuild(crypto)) ?? soundBuild(crypto);
-  const world = new Simulation(seed, options, recorder, { crypto, build });
+  const world = new Simulation(seed, options, recorder, { crypto, build, modules: cast.modules });
   const faults = new Faults(world);
   const actors = cast.actors.map((make) => make(world));
   world.begin(actors);

@@ -4,9 +4,10 @@
 
 import type { WebRequest } from '../core/contract/input.ts';
 import { type KeyedHash, keyedHash } from '../core/crdt/digest.ts';
+import type { Schema } from '../core/crdt/schema.ts';
 import type { CrlOrder } from '../core/host/ports.ts';
 import { assert } from '../core/lib/assert.ts';
-import type { Command } from '../core/modules.ts';
+import { type Command, SCHEMA } from '../core/modules.ts';
 import { MS, NodeClock, SECOND } from './lib/clock.ts';
 import type { SimCrypto } from './lib/crypto.ts';
 import { Draws, stream } from './lib/prng.ts';
@@ -45,6 +46,8 @@ export class Simulation implements World, Environment {
   readonly network: Network;
   readonly liars: Liars;
   readonly build: Build;
+  readonly modules: Environment['modules'];
+  readonly schema: Schema;
   readonly crypto: SimCrypto;
   readonly baseUrl: string = BASE_URL;
   readonly digestKey = [1, 2, 3, 4] as const;
@@ -69,7 +72,7 @@ export class Simulation implements World, Environment {
     seed: number,
     options: Options,
     recorder: Recorder,
-    parts: { readonly crypto: SimCrypto; readonly build: Build },
+    parts: Pick<Simulation, 'crypto' | 'build' | 'modules'>,
   ) {
     this.seed = seed;
     this.options = options;
@@ -78,6 +81,8 @@ export class Simulation implements World, Environment {
     this.crypto = parts.crypto;
     this.hash = keyedHash(this.digestKey, this.crypto.primitives.sha256);
     this.build = parts.build;
+    this.modules = parts.modules;
+    this.schema = parts.modules?.schema ?? SCHEMA;
     this.liars = new Liars(options, this.draws, (name, node) => this.mark(name, node));
     this.network = new Network(this);
     this.nodes = Array.from({ length: options.nodes }, (_, index) => {

@@ -10,6 +10,7 @@ import {
   optionSpec,
   refuseOptions,
 } from '../plan/options.ts';
+import { type WorkloadName, workloadError } from '../plan/workload.ts';
 
 /** Flags with a value, by what it is. */
 const VALUED = {
@@ -24,6 +25,7 @@ const VALUED = {
   'seeds-per': 'NUMBER',
   only: 'NAME',
   capsule: 'FILE',
+  workload: 'NAME',
 } as const;
 /** More threads than any machine has cores only cost memory. */
 const MAX_JOBS = 256;
@@ -45,6 +47,7 @@ type Bare = (typeof BARE)[number];
 export interface Arguments {
   readonly values: { readonly [name in Valued]?: string };
   readonly flags: ReadonlySet<Bare>;
+  readonly workload: WorkloadName;
   /** Options given by name; all others are the seed's. */
   readonly overrides: Partial<Options>;
 }
@@ -55,6 +58,7 @@ const WAYS = [
     'Run one simulation. The same seed and options always give the same run.',
   ],
   ['--seeds 200 [--from 1]', 'Run one simulation for each of 200 consecutive seeds.'],
+  ['--workload kv', 'Simulate a key-value store on the same runtime. Default: acme.'],
   ['--jobs 4', 'Use 4 cores for --seeds, --mutants or --exhaustive. Default: 1.'],
   ['--check', 'Run each seed twice and report the first difference.'],
   ['--trace', 'Print one line per event.'],
@@ -124,7 +128,17 @@ export function readArguments(argv: readonly string[]): Arguments | string {
     else if (Object.hasOwn(VALUED, name)) values[name as Valued] = value;
     else return `unknown option --${name}`;
   }
-  return refuseOptions(overrides) ?? refuseNumbers(values) ?? { values, flags, overrides };
+  const workload = (values.workload ?? 'acme') as WorkloadName;
+  const error = workloadError(workload, overrides);
+  if (error !== undefined) return `--workload ${error}`;
+  return (
+    refuseOptions(overrides) ?? refuseNumbers(values) ?? { values, flags, overrides, workload }
+  );
+}
+
+/** The flags that select this workload and these options again. */
+export function flagsText({ workload, overrides }: Arguments): string {
+  return `${workload === 'acme' ? '' : ` --workload ${workload}`}${overridesText(overrides)}`;
 }
 
 /** On how many threads: one unless more are asked for. */

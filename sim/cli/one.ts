@@ -15,15 +15,15 @@ import { DiagramBuilder } from '../trace/diagram.ts';
 import { lineOf, TRACE_LEGEND, timeText } from '../trace/line.ts';
 import type { TraceSink } from '../trace/recorder.ts';
 import { writePage } from './page.ts';
-import { CAST } from './registry.ts';
+import { setupOf } from './registry.ts';
 import type { Command, Session } from './session.ts';
 
 /** Exit code when two runs of one plan differ. */
 export const NOT_DETERMINISTIC = 5;
 
 export const runOne: Command = (session) => {
-  const { values, flags, overrides } = session.arguments;
-  const plan = defaultPlan(Number(values.seed ?? 1), overrides);
+  const { values, flags, overrides, workload } = session.arguments;
+  const plan = defaultPlan(Number(values.seed ?? 1), overrides, workload);
   session.print(`seed=${plan.seed} ${optionsText(plan.options)}`);
   if (flags.has('plan')) {
     for (const decision of plan.decisions) {
@@ -49,7 +49,7 @@ export function tell(
   const sinks: TraceSink[] = diagram === undefined ? [] : [diagram.sink];
   if (flags.has('trace')) sinks.push((seen, index) => session.print(lineOf(seen, index)));
   const result = execute({
-    ...CAST,
+    ...setupOf(plan),
     ...(sinks.length > 0 && {
       traceSink: (seen, index, hash) => {
         for (const sink of sinks) sink(seen, index, hash);
@@ -74,10 +74,10 @@ export function tell(
  * result is of a run that was stopped.
  */
 export function check(plan: Plan, result: Result, isWhole = true): readonly string[] | undefined {
-  const second = isWhole ? run(plan, CAST).traceHash : undefined;
+  const second = isWhole ? run(plan, setupOf(plan)).traceHash : undefined;
   if (second === result.traceHash) return undefined;
   const again = checkDeterminism((traceSink) => {
-    run(plan, { ...CAST, traceSink });
+    run(plan, { ...setupOf(plan), traceSink });
   });
   if (again.divergence !== undefined) return again.divergence;
   if (!isWhole) return undefined;

@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { EXIT_CODES, USAGE_CODE } from '../check/verdict.ts';
-import { ACTORS, CHECKERS } from '../registry.ts';
+import { workloadOf } from '../registry.ts';
 import { type Judged, judge } from '../scenario/run.ts';
 import { readScenario, ScenarioError, writeGolden } from '../scenario/scenario.ts';
 import { readArguments } from './arguments.ts';
@@ -108,7 +108,7 @@ function replayScenario(file: string, isRewriting: boolean): Outcome {
   const startMs = performance.now();
   try {
     const scenario = readScenario(text, file);
-    const cast = { actors: ACTORS, checkers: CHECKERS };
+    const cast = workloadOf(scenario.plan);
     let judged = judge(scenario, cast);
     let isNew = false;
     if (isRewriting && judged.golden !== undefined) {

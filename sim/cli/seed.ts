@@ -3,14 +3,16 @@
 
 import { EXIT_CODES, type Result, type Verdict } from '../check/verdict.ts';
 import type { Options } from '../plan/options.ts';
+import type { WorkloadName } from '../plan/workload.ts';
 import { defaultPlan } from '../registry.ts';
 import { run } from '../run.ts';
 import { check, NOT_DETERMINISTIC } from './one.ts';
-import { CAST } from './registry.ts';
+import { setupOf } from './registry.ts';
 
 export interface SeedTask {
   readonly seed: number;
   readonly overrides: Partial<Options>;
+  readonly workload?: WorkloadName;
   /** Runs it twice. */
   readonly isChecked: boolean;
 }
@@ -23,9 +25,9 @@ export interface SeedOutcome extends Pick<Result, 'events' | 'virtualUs' | 'mark
   readonly why: string;
 }
 
-export function trySeed({ seed, overrides, isChecked }: SeedTask): SeedOutcome {
-  const plan = defaultPlan(seed, overrides);
-  const result = run(plan, CAST);
+export function trySeed({ seed, overrides, workload, isChecked }: SeedTask): SeedOutcome {
+  const plan = defaultPlan(seed, overrides, workload);
+  const result = run(plan, setupOf(plan));
   const { events, virtualUs, marks, figures, verdict } = result;
   const seen = { seed, events, virtualUs, marks, figures };
   const divergence = isChecked ? check(plan, result) : undefined;

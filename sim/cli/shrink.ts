@@ -10,14 +10,14 @@ import { run } from '../run.ts';
 import { outcomeOf } from '../scenario/run.ts';
 import { shrink, shrunkScenario, shrunkText } from '../scenario/shrink.ts';
 import type { Attempt } from '../scenario/shrink-search.ts';
-import { CAST } from './registry.ts';
+import { setupOf } from './registry.ts';
 import type { Command, Session } from './session.ts';
 
 const MAX_RUNS = 600;
 
 export const shrinkSeed: Command = (session) => {
-  const { values, overrides } = session.arguments;
-  const plan = defaultPlan(Number(values.seed ?? 1), overrides);
+  const { values, overrides, workload } = session.arguments;
+  const plan = defaultPlan(Number(values.seed ?? 1), overrides, workload);
   session.print(`seed=${plan.seed} ${optionsText(plan.options)}`);
   return shrinkPlan(session, plan);
 };
@@ -25,7 +25,7 @@ export const shrinkSeed: Command = (session) => {
 /** Shrinks, and writes the scenario to `--out` or prints it. The exit code is that of the result. */
 export function shrinkPlan(session: Session, plan: Plan): number {
   const attempt: Attempt = (candidate, maxEvents) => {
-    return outcomeOf(run(candidate, { ...CAST, maxEvents }));
+    return outcomeOf(run(candidate, { ...setupOf(plan), maxEvents }));
   };
   const shrunk = shrink(plan, attempt, {
     maxRuns: MAX_RUNS,
@@ -43,5 +43,5 @@ export function shrinkPlan(session: Session, plan: Plan): number {
   session.print(shrunkText(shrunk));
   session.print(`broken: ${shrunk.promise}`);
   if (out !== undefined) session.print(`${session.called} --replay ${out}   # fill in its why`);
-  return EXIT_CODES[run(shrunk.plan, CAST).verdict];
+  return EXIT_CODES[run(shrunk.plan, setupOf(plan)).verdict];
 }

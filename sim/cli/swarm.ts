@@ -4,8 +4,8 @@
 
 import { EXIT_CODES, VERDICTS } from '../check/verdict.ts';
 import { HOUR } from '../lib/clock.ts';
-import { REQUIRED_MARKS, REQUIRED_MARKS_SEEDS } from '../registry.ts';
-import { jobsOf, overridesText } from './arguments.ts';
+import { REQUIRED_MARKS_SEEDS, workloadOf } from '../registry.ts';
+import { flagsText, jobsOf, overridesText } from './arguments.ts';
 import { inOrder } from './jobs.ts';
 import type { SeedOutcome, SeedTask } from './seed.ts';
 import type { Command, Session } from './session.ts';
@@ -24,10 +24,10 @@ interface Tally {
 }
 
 export const runSwarm: Command = async (session) => {
-  const { values, overrides } = session.arguments;
+  const { values } = session.arguments;
   const count = Number(values.seeds);
   const from = Number(values.from ?? 1);
-  session.print(`seeds=${from}…${from + count - 1}${overridesText(overrides)}`);
+  session.print(`seeds=${from}…${from + count - 1}${flagsText(session.arguments)}`);
   const tally: Tally = {
     verdicts: new Map(),
     marks: new Map(),
@@ -51,9 +51,9 @@ export const runSwarm: Command = async (session) => {
 };
 
 function* seedTasks(session: Session, from: number, count: number): Generator<SeedTask, void> {
-  const { flags, overrides } = session.arguments;
+  const { flags, overrides, workload } = session.arguments;
   const isChecked = flags.has('check');
-  for (let seed = from; seed < from + count; seed++) yield { seed, overrides, isChecked };
+  for (let seed = from; seed < from + count; seed++) yield { seed, overrides, workload, isChecked };
 }
 
 function take(session: Session, outcome: SeedOutcome, tally: Tally): void {
@@ -71,8 +71,8 @@ function take(session: Session, outcome: SeedOutcome, tally: Tally): void {
   add(tally.verdicts, verdict, 1);
   if (code === 0) return;
   if (tally.code === 0) tally.code = code;
-  const overrides = overridesText(session.arguments.overrides);
-  tally.failures.push(`${session.called} --seed ${seed}${overrides}   # ${why}`);
+  const flags = flagsText(session.arguments);
+  tally.failures.push(`${session.called} --seed ${seed}${flags}   # ${why}`);
 }
 
 function printSummary(session: Session, tally: Tally, hostMs: number, count: number): void {
@@ -96,7 +96,9 @@ function printSummary(session: Session, tally: Tally, hostMs: number, count: num
   // A world made by hand, or a shorter one, need not be one in which all of this can happen.
   const isWhole =
     count >= REQUIRED_MARKS_SEEDS && overridesText(session.arguments.overrides) === '';
-  const missed = REQUIRED_MARKS.filter((name) => !tally.marks.has(name));
+  const missed = workloadOf(session.arguments).requiredMarks.filter(
+    (name) => !tally.marks.has(name),
+  );
   if (missed.length > 0 && isWhole) {
     session.print(`never reached: ${missed.join('; ')}`);
     if (tally.code === 0) tally.code = EXIT_CODES.safety;

@@ -10,7 +10,6 @@ import { replicaFrom } from '../../core/crdt/metadata.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { sameVector } from '../../core/crdt/version-vector.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
-import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { mayBeSwept, trueMs } from '../check/content.ts';
 import { recordText, storyOf, vectorOfDisk } from '../check/explanation.ts';
@@ -53,17 +52,17 @@ function waitsFor(world: WorldView, mayBeApart: boolean): string | undefined {
     return `the vectors of n0 and n${odd.index} differ: ${difference(first!, odd)}`;
   }
   // That is noticed after the vectors are equal, and healed then.
-  const apart = mayBeApart ? others.find((node) => isApart(first!, node, world.nowUs)) : undefined;
+  const apart = mayBeApart ? others.find((node) => isApart(first!, node, world)) : undefined;
   return apart && `n${first!.index} and n${apart.index} have not noticed that they differ`;
 }
 
-function isApart(a: NodeView, b: NodeView, nowUs: number): boolean {
+function isApart(a: NodeView, b: NodeView, world: WorldView): boolean {
   const isHeld = (record: Record, by: NodeView): boolean => {
     const other = by.disk.get(record.kind, record.id);
     return (
       other === record ||
-      SCHEMA.isTombstone(record) ||
-      (other === undefined ? mayBeSwept(record, nowUs) : sameJson(record.fields, other.fields))
+      world.schema.isTombstone(record) ||
+      (other === undefined ? mayBeSwept(record, world) : sameJson(record.fields, other.fields))
     );
   };
   return (
@@ -101,9 +100,14 @@ function oneWay(
   for (const record of from.disk.records()) {
     const other = to.disk.get(record.kind, record.id);
     if (other === record) continue;
-    if (other === undefined && (SCHEMA.isTombstone(record) || mayBeSwept(record, world.nowUs)))
+    if (other === undefined && (world.schema.isTombstone(record) || mayBeSwept(record, world)))
       continue;
-    if (world.options.liars > 0 && other && SCHEMA.isTombstone(record) && SCHEMA.isTombstone(other))
+    if (
+      world.options.liars > 0 &&
+      other &&
+      world.schema.isTombstone(record) &&
+      world.schema.isTombstone(other)
+    )
       continue;
     if (other === undefined || !sameJson(record.fields, other.fields)) return [record, other];
   }
@@ -112,12 +116,12 @@ function oneWay(
 
 /** Whether the stored digest is that of the contents, over what has not expired. */
 function misdigested(world: WorldView, { index, disk }: NodeView): Finding | undefined {
-  const replica = replicaFrom(SCHEMA, disk.metadata, '');
+  const replica = replicaFrom(world.schema, disk.metadata, '');
   if (replica === undefined || !('origin' in replica)) return undefined;
   const day = Math.max(Math.floor(trueMs(world.nowUs) / DAY_MS) + 1, replica.digest.horizonDay);
   const steps = [...disk.records()].map((after) => ({ before: undefined, after }));
   const empty = { ...EMPTY_DIGEST, horizonDay: replica.digest.horizonDay };
-  const real = digestFrom(advance(SCHEMA, empty, world.hash, steps), day);
+  const real = digestFrom(advance(world.schema, empty, world.hash, steps), day);
   const kept = digestFrom(replica.digest, day);
   if (real === kept) return undefined;
   const story = [`n${index} keeps the digest ${kept}, but its contents have ${real}`];

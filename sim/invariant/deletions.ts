@@ -3,7 +3,6 @@
 // Cannot see: the early removal of other kinds (durability.ts).
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
-import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { recordText, storyOf } from '../check/explanation.ts';
 
@@ -17,7 +16,9 @@ export function deletions(): Checker {
     watches: ['durable', 'disk'],
     observe: (observation, world) => {
       if (observation.kind === 'disk') {
-        const rows = [...observation.disk.records()].filter(({ kind }) => SCHEMA.isDeletable(kind));
+        const rows = [...observation.disk.records()].filter(({ kind }) =>
+          world.schema.isDeletable(kind),
+        );
         held[observation.node] = new Map(rows.map((row) => [keyText(row), row]));
       }
       if (observation.kind !== 'durable') return undefined;
@@ -26,8 +27,8 @@ export function deletions(): Checker {
       let finding: Finding | undefined;
       for (const { records, forget } of changes) {
         for (const record of records) {
-          if (SCHEMA.isDeletable(record.kind)) own.set(keyText(record), record);
-          if (SCHEMA.isTombstone(record)) deleted.add(keyText(record));
+          if (world.schema.isDeletable(record.kind)) own.set(keyText(record), record);
+          if (world.schema.isTombstone(record)) deleted.add(keyText(record));
         }
         for (const key of forget.map(keyText)) {
           const record = own.get(key);

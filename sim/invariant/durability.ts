@@ -5,7 +5,6 @@
 // Excuses: what was on no other disk when a disk was exchanged; what has expired and been swept.
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
-import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { lowered, mayBeSwept } from '../check/content.ts';
 import { recordText, storyOf } from '../check/explanation.ts';
@@ -70,8 +69,8 @@ function goneEarly(
   node: number,
   record: Record | undefined,
 ): Finding | undefined {
-  if (record === undefined || SCHEMA.isDeletable(record.kind)) return undefined;
-  if (mayBeSwept(record, world.nowUs)) return undefined;
+  if (record === undefined || world.schema.isDeletable(record.kind)) return undefined;
+  if (mayBeSwept(record, world)) return undefined;
   const end = `n${node} removes ${recordText(record)} before its time`;
   return { promise: PROMISE, nodes: [node], story: storyOf(world, record.id, end) };
 }
@@ -90,7 +89,7 @@ function lossOf(
 ): Finding | undefined {
   const now = disk.get(record.kind, record.id);
   if (now === record) return undefined;
-  const field = now && lowered(record.kind, record.fields, now.fields);
+  const field = now && lowered(world.schema, record.kind, record.fields, now.fields);
   if (now !== undefined && field === undefined) return undefined;
   const end = now === undefined ? 'it is gone' : `its ${field} is lower: ${recordText(now)}`;
   const story = storyOf(world, record.id, `n${node} had ${recordText(record)}; ${end}`);
@@ -107,9 +106,13 @@ function lostAtEnd(world: WorldView, rows: readonly Map<string, Record>[]): read
       for (const { index, isUp, disk } of world.cluster) {
         if (!isUp || disk.get(record.kind, record.id) === record) continue;
         // A node that swept earlier than others is not behind.
-        if (index !== origin && mayBeSwept(record, world.nowUs)) continue;
+        if (index !== origin && mayBeSwept(record, world)) continue;
         // Nor is one that let a record go before it heard who had deleted it.
-        if (index !== origin && SCHEMA.isTombstone(record) && !disk.get(record.kind, record.id))
+        if (
+          index !== origin &&
+          world.schema.isTombstone(record) &&
+          !disk.get(record.kind, record.id)
+        )
           continue;
         const finding = lossOf(world, index, record, disk);
         if (finding !== undefined) findings.push(finding);

@@ -9,9 +9,9 @@
 import { type Effect, goesAhead, type WebResponse } from '../../core/contract/effect.ts';
 import { entryFromText } from '../../core/crdt/manifest.ts';
 import { keyText, type Record } from '../../core/crdt/record.ts';
+import type { Schema } from '../../core/crdt/schema.ts';
 import { meantBy, wantsInFull } from '../../core/gossip/vector-codec.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { SCHEMA } from '../../core/modules.ts';
 import { bodyOf, headerOf, idOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { lowered } from '../check/content.ts';
@@ -124,6 +124,7 @@ function shows(
   const seen: Seen = {
     at,
     disk,
+    schema: world.schema,
     isFromElsewhere: (serial) => [...(certificates.get(serial) ?? [])].some((at) => at !== node),
   };
   const ahead =
@@ -137,6 +138,7 @@ function shows(
 interface Seen {
   readonly at: AtNode;
   readonly disk: DiskView;
+  readonly schema: Schema;
   /**
    * A certificate was durable at another node, or on a former disk of this one. An order comes from there in one page, and its
    * certificate in the next, unless that disk was lost in between: this node cannot know it.
@@ -163,45 +165,50 @@ function answerAhead(response: WebResponse, seen: Seen): Ahead | undefined {
   // Another node has answered, and was looked at when it did.
   if (response.status >= 300 || response.from !== undefined) return undefined;
   const { route } = response;
-  const { disk } = seen;
   const body = bodyOf(response);
   switch (route) {
     case 'new-account':
     case 'account':
-      return behind(disk, 'account', idOf(headerOf(response, 'Location')), body['status']);
+      return behind(seen, 'account', idOf(headerOf(response, 'Location')), body['status']);
     case 'new-order':
     case 'order':
     case 'finalize':
       return orderAhead(idOf(body['finalize']), body, seen);
     case 'new-authz':
-      return behind(disk, 'authorization', idOf(headerOf(response, 'Location')), undefined);
+      return behind(seen, 'authorization', idOf(headerOf(response, 'Location')), undefined);
     case 'challenge':
-      return behind(disk, 'authorization', idOf(body['url']), undefined);
+      return behind(seen, 'authorization', idOf(body['url']), undefined);
     default:
       return undefined;
   }
 }
 
-function orderAhead(id: string, body: Members, { disk, isFromElsewhere }: Seen): Ahead | undefined {
+function orderAhead(id: string, body: Members, seen: Seen): Ahead | undefined {
+  const { disk, isFromElsewhere } = seen;
   const status = body['status'];
   const isStored = status === 'valid' || status === 'processing';
-  const ahead = behind(disk, 'order', id, isStored ? status : undefined);
+  const ahead = behind(seen, 'order', id, isStored ? status : undefined);
   const isCanceled = disk.get('order', id)?.fields['canceled'] !== undefined;
   if (status === 'canceled' && !isCanceled) return { id, what: `order ${id} as canceled` };
   // Of one that is renewed a certificate is shown by itself.
   const isShown = status === 'valid' && body['star-certificate'] === undefined;
   if (ahead !== undefined || !isShown) return ahead;
   const serial = idOf(body['certificate']);
-  return isFromElsewhere(serial) ? undefined : behind(disk, 'certificate', serial, undefined);
+  return isFromElsewhere(serial) ? undefined : behind(seen, 'certificate', serial, undefined);
 }
 
 /** When the disk lacks the object, or has it in a status below the one shown. */
-function behind(disk: DiskView, kind: string, id: string, status: unknown): Ahead | undefined {
+function behind(
+  { disk, schema }: Seen,
+  kind: string,
+  id: string,
+  status: unknown,
+): Ahead | undefined {
   const record = disk.get(kind, id);
   if (record === undefined) return { id, what: `${kind} ${id}` };
   if (typeof status !== 'string') return undefined;
   const shown = { status };
-  if (lowered(kind, shown, record.fields) === undefined) return undefined;
+  if (lowered(schema, kind, shown, record.fields) === undefined) return undefined;
   return { id, what: `${kind} ${id} as ${status}` };
 }
 
@@ -216,16 +223,16 @@ function tellAhead(told: Members, seen: Seen): Ahead | undefined {
 /** A page speaks for its records and, when it is complete, for a vector. */
 function pageAhead(page: Json, seen: Seen): Ahead | undefined {
   if (wantsInFull(page)) return undefined;
-  const { disk, at } = seen;
+  const { disk, at, schema } = seen;
   const { records, complete } = page as Members;
   for (const entry of records as readonly Json[]) {
     const [kind, id, origin, seq, fields] = entry as [string, string, string, number, Members];
-    const held = disk.get(kind, id) ?? lostTombstone(disk, keyText({ kind, id }));
+    const held = disk.get(kind, id) ?? lostTombstone(seen, keyText({ kind, id }));
     if (held?.fields === fields) continue;
     if (held === undefined && at.forgotten.has(keyText({ kind, id }))) continue;
     if (
       held === undefined ||
-      lowered(kind, fields as Record['fields'], held.fields) !== undefined
+      lowered(schema, kind, fields as Record['fields'], held.fields) !== undefined
     ) {
       return { id, what: `${kind}/${id} at ${origin}:${seq}` };
     }
@@ -234,10 +241,10 @@ function pageAhead(page: Json, seen: Seen): Ahead | undefined {
 }
 
 /** A tombstone whose row was lost is still durable in the manifest. */
-function lostTombstone({ metadata }: DiskView, key: string): Record | undefined {
-  const text = metadata.get(`manifest/${key}`);
-  const entry = text === undefined ? undefined : entryFromText(SCHEMA, key, text);
-  return entry && SCHEMA.isTombstone(entry) ? entry : undefined;
+function lostTombstone({ disk, schema }: Seen, key: string): Record | undefined {
+  const text = disk.metadata.get(`manifest/${key}`);
+  const entry = text === undefined ? undefined : entryFromText(schema, key, text);
+  return entry && schema.isTombstone(entry) ? entry : undefined;
 }
 
 /** Mostly a node says what it said before, and its disk is what it was. */

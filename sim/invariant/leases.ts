@@ -192,7 +192,8 @@ function believed(
 
 /** Who works on a record, while there is work; or who does what one node does for all. */
 function leaseOn(record: Record): Lease | undefined {
-  if (keyText(record) === DUTY) return record.fields['claim'] as unknown as Lease;
+  const key = keyText(record);
+  if (key === DUTY || key.startsWith('lease/kv/')) return leaseOf(record);
   return SCHEMA.stateOf(record) === 'processing' ? leaseOf(record) : undefined;
 }
 

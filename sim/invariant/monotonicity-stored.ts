@@ -31,7 +31,7 @@ export function monotonicityStored(): Checker {
           const before = own.get(key);
           own.set(key, record);
           if (before === undefined) continue;
-          const field = lowered(record.kind, before.fields, record.fields);
+          const field = lowered(world.schema, record.kind, before.fields, record.fields);
           if (field !== undefined) {
             finding ??= steppedBack(world, observation.node, before, record, field);
           }

@@ -4,7 +4,6 @@
 // ahead, which is right to come back.
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
-import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { mayBeSwept } from '../check/content.ts';
 import { recordText, storyOf } from '../check/explanation.ts';
@@ -26,11 +25,11 @@ export function resurrection(): Checker {
       let finding: Finding | undefined;
       for (const { records, forget } of changes) {
         if (own.size > 0 || deleted.size > 0) {
-          const back = records.find((record) => isBack(record, own, deleted, world.nowUs));
+          const back = records.find((record) => isBack(record, own, deleted, world));
           if (back !== undefined) finding ??= cameBack(world, node, back);
         }
         for (const record of records) {
-          if (!SCHEMA.isTombstone(record)) continue;
+          if (!world.schema.isTombstone(record)) continue;
           deleted.add(keyText(record));
           own.add(keyText(record));
         }
@@ -45,11 +44,11 @@ function isBack(
   record: Record,
   gone: ReadonlySet<string>,
   deleted: ReadonlySet<string>,
-  nowUs: number,
+  world: WorldView,
 ): boolean {
   const key = keyText(record);
-  if (!gone.has(key) || SCHEMA.isTombstone(record)) return false;
-  return SCHEMA.isDeletable(record.kind) ? deleted.has(key) : mayBeSwept(record, nowUs);
+  if (!gone.has(key) || world.schema.isTombstone(record)) return false;
+  return world.schema.isDeletable(record.kind) ? deleted.has(key) : mayBeSwept(record, world);
 }
 
 function cameBack(world: WorldView, node: number, record: Record): Finding {

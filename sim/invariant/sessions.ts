@@ -111,8 +111,11 @@ function judge(
   acknowledged.delete(request.nonce);
   for (const record of came.records) {
     const held = disk.get(record.kind, record.id);
-    if (held === record || mayBeSwept(record, world.nowUs)) continue;
-    if (held !== undefined && lowered(record.kind, record.fields, held.fields) === undefined)
+    if (held === record || mayBeSwept(record, world)) continue;
+    if (
+      held !== undefined &&
+      lowered(world.schema, record.kind, record.fields, held.fields) === undefined
+    )
       continue;
     const has = held === undefined ? 'nothing of it' : recordText(held);
     const end = `n${node} takes a nonce that n${came.node} gave with ${recordText(record)}, and has ${has}`;

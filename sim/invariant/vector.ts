@@ -5,7 +5,6 @@
 // records that a disk has lost.
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
-import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { lowered, mayBeSwept } from '../check/content.ts';
 import { recordText, storyOf, timeText, vectorOfDisk } from '../check/explanation.ts';
@@ -72,9 +71,12 @@ function uncovered(
     if (event === undefined) continue;
     const held = disk.get(event.kind, event.id);
     if (held === event) continue;
-    if (held === undefined && (SCHEMA.isDeletable(event.kind) || mayBeSwept(event, world.nowUs)))
+    if (held === undefined && (world.schema.isDeletable(event.kind) || mayBeSwept(event, world)))
       continue;
-    if (held !== undefined && lowered(event.kind, event.fields, held.fields) === undefined)
+    if (
+      held !== undefined &&
+      lowered(world.schema, event.kind, event.fields, held.fields) === undefined
+    )
       continue;
     const has = held === undefined ? 'it has nothing of it' : `it has ${recordText(held)}`;
     const when = timeText(world.nowUs);
@@ -109,7 +111,7 @@ function forgetLost(events: Map<string, Map<number, Record>>, world: WorldView):
   const isThere = ({ kind, id, fields }: Record): boolean => {
     return world.nodes.some(({ disk }) => {
       const held = disk.get(kind, id);
-      return held !== undefined && lowered(kind, fields, held.fields) === undefined;
+      return held !== undefined && lowered(world.schema, kind, fields, held.fields) === undefined;
     });
   };
   for (const own of events.values()) {

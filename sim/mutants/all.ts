@@ -8,6 +8,7 @@ import { EXCHANGE } from './exchange.ts';
 import { GUARDS } from './guards.ts';
 import { HISTORY } from './history.ts';
 import { ISSUING } from './issuing.ts';
+import { KV_MUTANTS } from './kv.ts';
 import { LOG } from './log.ts';
 import { MEMBERS } from './members.ts';
 import type { Mutant } from './mutant.ts';
@@ -26,6 +27,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...GUARDS,
   ...LOG,
   ...RULES,
+  ...KV_MUTANTS,
 ];
 
 /** Forty seconds of two busy nodes: what a defect does not need is left out of its world. */

@@ -12,6 +12,7 @@ import type { Now } from '../../core/lib/time.ts';
 import type { Input } from '../../core/modules.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
 import type { Options } from '../plan/options.ts';
+import type { WorkloadName } from '../plan/workload.ts';
 import { createNode } from '../world/build.ts';
 import type { Disk } from '../world/disk.ts';
 import type { Build, Environment } from '../world/environment.ts';
@@ -34,6 +35,7 @@ export interface Mutant {
   /** What is done to the world besides, whether the build is sound or not. */
   readonly basis?: Damage;
   readonly build: Damage;
+  readonly workload?: WorkloadName;
   /** Methods of the core that behave otherwise, for as long as a defective run goes on. */
   readonly patches?: readonly Patch[];
 }

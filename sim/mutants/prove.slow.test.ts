@@ -4,6 +4,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { KV } from '../kv/workload.ts';
 import { CHECKERS } from '../registry.ts';
 import { MUTANTS } from './all.ts';
 import { prove } from './prove.ts';
@@ -11,7 +12,7 @@ import { prove } from './prove.ts';
 test('defects have names of their own and name checkers that there are', () => {
   const names = MUTANTS.map(({ name }) => name);
   assert.is(new Set(names).size, names.length);
-  const checkers = CHECKERS.map((make) => make().name);
+  const checkers = [...CHECKERS, ...KV.checkers].map((make) => make().name);
   const known = [
     ...checkers,
     ...[...checkers, 'clients', 'nodes'].map((who) => `liveness: ${who}`),

@@ -4,7 +4,7 @@
 
 import type { Result } from '../check/verdict.ts';
 import type { Plan } from '../plan/plan.ts';
-import { ACTORS, CHECKERS, defaultPlan } from '../registry.ts';
+import { defaultPlan, workloadOf } from '../registry.ts';
 import { run, type Setup } from '../run.ts';
 import { WORLD } from './all.ts';
 import type { Damage, Mutant } from './mutant.ts';
@@ -50,8 +50,8 @@ export function prove(
 }
 
 /** The world of a seed in which a defect is looked for. */
-export function worldOf({ options }: Mutant, seed: number): Plan {
-  return defaultPlan(seed, { ...WORLD, ...options });
+export function worldOf({ options, workload }: Mutant, seed: number): Plan {
+  return defaultPlan(seed, { ...WORLD, ...options }, workload);
 }
 
 function runSound({ basis }: Mutant, plan: Plan): Result {
@@ -71,7 +71,7 @@ export function runDefective(mutant: Mutant, plan: Plan, cast: Partial<Setup>): 
 }
 
 function runWith(plan: Plan, cast: Partial<Setup>): Result {
-  return run(plan, { actors: ACTORS, checkers: CHECKERS, maxEvents: MAX_EVENTS, ...cast });
+  return run(plan, { ...workloadOf(plan), maxEvents: MAX_EVENTS, ...cast });
 }
 
 /** A defect may also bring the core to refuse to go on. */

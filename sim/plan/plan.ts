@@ -10,6 +10,7 @@ import type { Json } from '../../core/lib/json.ts';
 import { SECOND } from '../lib/clock.ts';
 import { Draws } from '../lib/prng.ts';
 import { type Options, resolve } from './options.ts';
+import type { WorkloadName } from './workload.ts';
 
 export type Endpoint = number;
 
@@ -164,9 +165,19 @@ export interface OperatorDecision extends On {
   readonly with: { readonly [member: string]: Json };
 }
 
-export type Decision = Fault | ClientDecision | OperatorDecision;
+/** A request of the key-value workload. Only a put uses `value`. */
+export interface KvDecision extends On {
+  readonly kind: 'kv';
+  readonly operation: 'get' | 'put' | 'delete' | 'lease';
+  readonly key: string;
+  readonly value: number;
+}
+
+export type Decision = Fault | ClientDecision | OperatorDecision | KvDecision;
 
 export interface Plan {
+  /** Absent for `acme`. */
+  readonly workload?: WorkloadName;
   readonly seed: number;
   readonly options: Options;
   /** By `atUs`; decisions of one moment happen in this order. */

@@ -60,6 +60,7 @@ function verbText(decision: Decision): string {
   switch (decision.kind) {
     case 'client':
     case 'operator':
+    case 'kv':
       return `${decision.kind}: ${decision.operation}`;
     case 'pause':
       return decision.suspend ? 'suspend' : 'pause';
@@ -102,6 +103,8 @@ function detailsText(decision: Decision): string {
     case 'client':
     case 'operator':
       return JSON.stringify(decision.with);
+    case 'kv':
+      return decision.operation === 'put' ? `${decision.key} ${decision.value}` : decision.key;
     default:
       return unreachable(decision);
   }

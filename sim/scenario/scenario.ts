@@ -17,6 +17,7 @@ import { SECOND } from '../lib/clock.ts';
 import { OPTION_NAMES, type Options, optionSpec, quiet, refuseOptions } from '../plan/options.ts';
 import { type Decision, happens, type Plan, sorted } from '../plan/plan.ts';
 import { durationText } from '../plan/text.ts';
+import { type WorkloadName, workloadError } from '../plan/workload.ts';
 import type { ObservationKind } from '../world/observation.ts';
 import { suggestion, type TomlValue } from './notation.ts';
 import { readDecision, writeDecision } from './verbs.ts';
@@ -64,7 +65,17 @@ const KINDS: { readonly [K in ObservationKind]: true } = {
   note: true,
 };
 
-const TOP = ['why', 'seed', 'expect', 'violates', 'shows', 'options', 'golden', 'decisions'];
+const TOP = [
+  'why',
+  'seed',
+  'expect',
+  'violates',
+  'shows',
+  'options',
+  'golden',
+  'decisions',
+  'workload',
+];
 const GOLDEN = ['hash', 'kinds', 'lines'];
 
 /** Reads a file; throws ScenarioError. `file` is its name in messages. */
@@ -83,17 +94,27 @@ export function readScenario(text: string, file: string): Scenario {
     return fail('seed', 'must be a whole number from 0 on');
   }
   const options = readOptions(top['options'] ?? {}, fail);
+  const workload = (top['workload'] ?? 'acme') as WorkloadName;
+  const error = workloadError(workload, options);
+  if (error !== undefined) fail('workload', error);
+  const foreign = workload === 'kv' ? ['client', 'operator'] : ['kv'];
   const decisions = listOf(top['decisions'] ?? [], 'decisions', fail).map((table, index) => {
     const path = `decisions[${index}]`;
     if (!isJsonObject(table)) return fail(path, 'must be a table; write [[decisions]] above it');
     const failAt: Fail = (name, message) => fail(`${path}.${name}`, message);
     const decision = readDecision(table, options, failAt);
+    if (foreign.includes(decision.kind)) failAt('do', `is not part of the ${workload} workload`);
     return happens(decision, options) ? decision : refuseLate(decision, options, failAt);
   });
   const golden = readGolden(top['golden'], fail);
   return {
     why,
-    plan: { seed: seed as number, options, decisions: sorted(decisions) },
+    plan: {
+      ...(workload !== 'acme' && { workload }),
+      seed: seed as number,
+      options,
+      decisions: sorted(decisions),
+    },
     expectation: readExpectation(top, fail),
     shows: listOf(top['shows'] ?? [], 'shows', fail).map((text) => textOf(text, 'shows', fail)),
     ...(golden !== undefined && { golden }),
@@ -103,6 +124,7 @@ export function readScenario(text: string, file: string): Scenario {
 /** The text of a file. */
 export function writeScenario({ why, plan, expectation, shows, golden }: Scenario): string {
   const head = [`why = ${tomlText(why)}`, `seed = ${plan.seed}`, expectationText(expectation)];
+  if (plan.workload !== undefined) head.push(`workload = ${tomlText(plan.workload)}`);
   if (shows.length > 0) head.push('shows = [', ...shows.map((text) => `  ${tomlText(text)},`), ']');
   const changed = OPTION_NAMES.filter((name) => plan.options[name] !== optionSpec(name).default);
   const blocks = [head];

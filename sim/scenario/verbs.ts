@@ -107,6 +107,12 @@ export const VERBS: Table = {
   reload: { node: ON, policy: { called: 'policy', notation: POLICY } },
   client: { client: { called: 'client', notation: CLIENT }, operation: OPERATION, with: WITH },
   operator: { node: ON, operation: OPERATION, with: WITH },
+  kv: {
+    node: ON,
+    operation: { ...OPERATION, notation: oneOf(['get', 'put', 'delete', 'lease']) },
+    key: { called: 'key', notation: WORD },
+    value: { called: 'value', notation: COUNT, default: 0 },
+  },
 };
 
 export type Verb = keyof Table;

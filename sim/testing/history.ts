@@ -7,6 +7,7 @@ import type { WebRequest } from '../../core/contract/input.ts';
 import { keyedHash } from '../../core/crdt/digest.ts';
 import type { Record, RecordKey } from '../../core/crdt/record.ts';
 import type { Input } from '../../core/modules.ts';
+import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { EPOCH_MS } from '../lib/clock.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
@@ -33,6 +34,7 @@ export class History {
     this.world = {
       options: quiet({ nodes, liars, nonceWindow: 64 }),
       seed: 1,
+      schema: SCHEMA,
       get nowUs(): number {
         return told.#atUs;
       },

@@ -9,13 +9,13 @@ import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
 import { issuerOf } from '../../core/gossip/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
-import { SCHEMA } from '../../core/modules.ts';
 import { Node } from '../../core/node.ts';
+import { Node as Runtime } from '../../core/runtime/node.ts';
 import type { SimCrypto } from '../lib/crypto.ts';
 import { stream } from '../lib/prng.ts';
 import { isJoiner } from '../plan/members.ts';
 import type { Options } from '../plan/options.ts';
-import type { Build, Environment } from './environment.ts';
+import type { Build, Environment, SimNode } from './environment.ts';
 import { issueOrLog, withLogCa } from './log-ca.ts';
 import type { Machine } from './machine.ts';
 import { profilesOf } from './profiles.ts';
@@ -104,7 +104,7 @@ export function soundBuild(crypto: SimCrypto): Build {
   };
 }
 
-export function createNode(machine: Machine, env: Environment, crypto: SimCrypto): Node {
+export function createNode(machine: Machine, env: Environment, crypto: SimCrypto): SimNode {
   const { options, draws } = env;
   const peers = peersOf(machine.index, env);
   const { digestKey } = env;
@@ -114,9 +114,9 @@ export function createNode(machine: Machine, env: Environment, crypto: SimCrypto
   const ownershipTtlMs = options.ownershipTtlSecs * 1000;
   const clockToleranceMs = options.clockToleranceSecs * 1000;
   const times = { ownershipTtlMs, clockToleranceMs };
-  return new Node({
+  const nodeOptions = {
     node: machine.id,
-    replica: replicaAtStart(machine),
+    replica: replicaAtStart(machine, env),
     ...(options.nodes > 1 && {
       gossip: { self, peers, intervalMs, fanOut, page, digestKey, ...times },
     }),
@@ -133,7 +133,13 @@ export function createNode(machine: Machine, env: Environment, crypto: SimCrypto
       nonceWindow: options.nonceWindow,
       parkedInputs: options.parkedInputs,
     },
-  });
+  };
+  if (env.modules === undefined) return new Node(nodeOptions);
+  return new Runtime(
+    env.modules,
+    nodeOptions,
+    draws.below(2 ** 31, BOOT, machine.index, machine.boot),
+  );
 }
 
 /**
@@ -158,14 +164,14 @@ export function mayCall(own: number, other: number, options: Options): boolean {
 }
 
 /** What the disk knows of the replica; a fresh database gets an origin never used before. */
-function replicaAtStart({ disk, id, index, boot }: Machine): ReplicaState {
+function replicaAtStart({ disk, id, index, boot }: Machine, { schema }: Environment): ReplicaState {
   const name = `${id}-${index}-${boot}`;
-  const known = replicaFrom(SCHEMA, disk.metadata, name);
+  const known = replicaFrom(schema, disk.metadata, name);
   if (known !== undefined) {
     assert('origin' in known, `the facts of ${id} cannot be read`);
     return known;
   }
-  const fresh = emptyReplica(SCHEMA, `${id}.${boot * INCARNATIONS}`, name);
+  const fresh = emptyReplica(schema, `${id}.${boot * INCARNATIONS}`, name);
   disk.apply({ records: [], forget: [], metadata: changedMetadata(undefined, fresh) });
   return fresh;
 }

@@ -7,6 +7,7 @@ import type { Effect } from '../../core/contract/effect.ts';
 import type { RangeQuery } from '../../core/crdt/columns.ts';
 import { meets, type Selection } from '../../core/crdt/columns.ts';
 import { isLocal, keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
+import type { Schema } from '../../core/crdt/schema.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import type { Loaded } from '../../core/runtime/contract.ts';
 import { DotIndex } from './dot-index.ts';
@@ -14,6 +15,7 @@ import type { Changes, DiskView } from './observation.ts';
 
 /** A copy of a disk that nothing changes any more: a backup. */
 export interface DiskImage {
+  readonly schema: Schema;
   readonly rows: ReadonlyMap<string, Record>;
   readonly metadata: ReadonlyMap<string, string>;
 }
@@ -33,9 +35,14 @@ export class Disk implements DiskView {
   readonly #dots = new DotIndex();
   /** kind → column → value → keys. */
   readonly #index = new Map<string, Map<string, Record>>();
+  readonly #schema: Schema;
+
+  constructor(schema: Schema = SCHEMA) {
+    this.#schema = schema;
+  }
 
   static of(image: DiskImage): Disk {
-    const disk = new Disk();
+    const disk = new Disk(image.schema);
     for (const record of image.rows.values()) disk.#put(record);
     for (const [name, value] of image.metadata) disk.#metadata.set(name, value);
     return disk;
@@ -75,7 +82,7 @@ export class Disk implements DiskView {
     const found: Record[] = [];
     for (const record of this.#candidates(selection)) {
       if (afterId !== undefined && record.id <= afterId) continue;
-      if (record.kind === selection.kind && meets(SCHEMA.columnsOf(record), selection))
+      if (record.kind === selection.kind && meets(this.#schema.columnsOf(record), selection))
         found.push(record);
     }
     return found.sort(byId).slice(0, limit);
@@ -98,7 +105,7 @@ export class Disk implements DiskView {
 
   image(): DiskImage {
     const rows = [...this.#rows].map(([key, { record }]) => [key, record] as const);
-    return { rows: new Map(rows), metadata: new Map(this.#metadata) };
+    return { schema: this.#schema, rows: new Map(rows), metadata: new Map(this.#metadata) };
   }
 
   /** The smallest indexed set that holds everything the selection can meet. */
@@ -117,7 +124,7 @@ export class Disk implements DiskView {
   #put(record: Record): void {
     const key = keyText(record);
     const before = this.#rows.get(key);
-    const entries = entriesOf(record);
+    const entries = entriesOf(this.#schema, record);
     if (before !== undefined) {
       this.#dots.remove(before.record);
       for (const entry of before.entries) {
@@ -155,7 +162,11 @@ const INTERNAL: ReadonlySet<string> = new Set(['compromised-key', 'crl', 'node']
  * An image without one replicated record of kind `loses`. With `any`, `pick` also chooses the kind,
  * so that rare kinds are lost as often as common ones. The digest still includes the record.
  */
-export function damaged({ rows, metadata }: DiskImage, pick: number, loses: string): DiskImage {
+export function damaged(
+  { schema, rows, metadata }: DiskImage,
+  pick: number,
+  loses: string,
+): DiskImage {
   const replicated = [...rows.values()].filter((record) => !isLocal(record));
   const kinds = [...new Set(replicated.map(({ kind }) => kind))].sort();
   const chosen = loses === 'any' ? kinds[pick % kinds.length] : loses;
@@ -166,13 +177,14 @@ export function damaged({ rows, metadata }: DiskImage, pick: number, loses: stri
   const index = loses === 'any' ? Math.floor(pick / kinds.length) : pick;
   const lost = keys[index % keys.length];
   return {
+    schema,
     rows: new Map([...rows].filter(([key]) => key !== lost)),
     metadata,
   };
 }
 
-function entriesOf(record: Record): readonly string[] {
-  const columns = SCHEMA.columnsOf(record);
+function entriesOf(schema: Schema, record: Record): readonly string[] {
+  const columns = schema.columnsOf(record);
   const keys = [record.kind];
   for (const column of INDEXED) {
     const value = columns[column];

@@ -6,13 +6,12 @@ import type { Policy } from '../../core/contract/policy.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { Node } from '../../core/node.ts';
 import type { Boundary } from '../../core/runtime/executor.ts';
 import type { NodeClock } from '../lib/clock.ts';
 import type { CrashDecision } from '../plan/plan.ts';
 import { peersOf } from './build.ts';
 import { Disk } from './disk.ts';
-import type { Environment } from './environment.ts';
+import type { Environment, SimNode } from './environment.ts';
 import { VoteFile } from './log-key.ts';
 import { type Message, refusalOf } from './message.ts';
 import { keysAtStart, type NodeKeys } from './node-keys.ts';
@@ -34,14 +33,14 @@ export class Machine implements NodeView, Platform {
   /** The node ID that its process runs under. */
   id: string;
   policy: Policy;
-  disk: Disk = new Disk();
+  disk: Disk;
   readonly voteFile: VoteFile = new VoteFile();
   /** The KEM keys of the running process, or of the last one. */
   keys!: NodeKeys;
   /** How many processes have started. */
   boot = 0;
   /** The running node, for its gauges. */
-  node: Node | undefined;
+  node: SimNode | undefined;
   /** Multiplies the duration of commits and reads. */
   slowdown = 1;
   /** The next commit fails. */
@@ -56,6 +55,7 @@ export class Machine implements NodeView, Platform {
   constructor(env: Environment, index: number, clock: NodeClock, policy: Policy) {
     this.#env = env;
     this.index = index;
+    this.disk = new Disk(env.schema);
     this.clock = clock;
     this.policy = policy;
     this.id = env.nodeName(index);

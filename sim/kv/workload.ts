@@ -1,0 +1,53 @@
+// The key-value workload: nodes that have only the module of core/kv, under the same faults and
+// replication checkers as Akamu.
+
+import type { Akamu } from '../../core/contract/akamu.ts';
+import { kv } from '../../core/kv/kv.ts';
+import { Registry } from '../../core/runtime/registry.ts';
+import { situations } from '../check/situations.ts';
+import { convergence } from '../invariant/convergence.ts';
+import { deletions } from '../invariant/deletions.ts';
+import { dots } from '../invariant/dots.ts';
+import { durability } from '../invariant/durability.ts';
+import { durableBeforeVisible } from '../invariant/durable-before-visible.ts';
+import { firstContact } from '../invariant/first-contact.ts';
+import { leases } from '../invariant/leases.ts';
+import { members } from '../invariant/members.ts';
+import { monotonicityStored } from '../invariant/monotonicity-stored.ts';
+import { resurrection } from '../invariant/resurrection.ts';
+import { vector } from '../invariant/vector.ts';
+import { planFaults } from '../plan/faults.ts';
+import { planMembers } from '../plan/members.ts';
+import type { World } from '../world/world.ts';
+import { KvClients, planKv } from './clients.ts';
+import { kvHolders } from './holders.ts';
+import { kvReads } from './reads.ts';
+
+export const KV = {
+  modules: new Registry<Akamu>([kv]),
+  planners: [planFaults, planMembers, planKv],
+  actors: [(world: World) => new KvClients(world)],
+  checkers: [
+    durability,
+    monotonicityStored,
+    durableBeforeVisible,
+    dots,
+    vector,
+    resurrection,
+    convergence,
+    situations,
+    leases,
+    members,
+    firstContact,
+    deletions,
+    kvReads,
+    kvHolders,
+  ],
+  requiredMarks: [
+    'kv-put removed a value',
+    'kv-delete removed a value',
+    'a lease was taken over',
+    'records merged from a peer',
+    'concurrent versions were joined',
+  ],
+};

@@ -1,0 +1,37 @@
+// The names of the workloads, and the options that each cannot use. sim/registry.ts has their
+// modules, planners, actors and checkers.
+
+import type { OptionName, Options } from './options.ts';
+
+/** These options stay 0, because they need commands or records of Akamu's own modules. */
+const UNSUPPORTED = {
+  acme: [],
+  kv: [
+    'operatorsPerHour',
+    'bindings',
+    'rules',
+    'serverFailPpm',
+    'removals',
+    'rotationsPerHour',
+    'older',
+    'liars',
+    'logSecs',
+    'archive',
+  ],
+} as const satisfies { readonly [workload: string]: readonly OptionName[] };
+
+export type WorkloadName = keyof typeof UNSUPPORTED;
+
+/** Overrides that turn off the options that a workload cannot use. */
+export function disabledOptions(workload: WorkloadName): Partial<Options> {
+  return Object.fromEntries(UNSUPPORTED[workload].map((name) => [name, 0]));
+}
+
+/** Why this workload cannot run with these options; undefined if it can. */
+export function workloadError(workload: unknown, options: Partial<Options>): string | undefined {
+  if (typeof workload !== 'string' || !Object.hasOwn(UNSUPPORTED, workload)) {
+    return `must be one of ${Object.keys(UNSUPPORTED).join(', ')}`;
+  }
+  const used = UNSUPPORTED[workload as WorkloadName].find((name) => (options[name] ?? 0) !== 0);
+  return used && `${workload} does not support the option ${used}`;
+}
