@@ -93,12 +93,22 @@ function replaySeed(args: readonly string[], where: string): Outcome {
   });
   const parsed = readArguments(args);
   if (typeof parsed === 'string') return bad(parsed);
-  const { values, flags, overrides } = parsed;
-  if (Object.keys(values).join() !== 'seed' || flags.size > 0) {
+  const { values, flags, overrides, workload } = parsed;
+  if (
+    Object.keys(values)
+      .filter((name) => name !== 'workload')
+      .join() !== 'seed' ||
+    flags.size > 0
+  ) {
     return bad('expected --seed NUMBER, and otherwise only options such as --nodes');
   }
   const startMs = performance.now();
-  const { code, events, why } = trySeed({ seed: Number(values.seed), overrides, isChecked: false });
+  const { code, events, why } = trySeed({
+    seed: Number(values.seed),
+    overrides,
+    workload,
+    isChecked: false,
+  });
   if (code !== 0) return { mark: 'FAIL', text: why, code };
   return { mark: 'ok', text: figuresText(events, performance.now() - startMs), code };
 }

@@ -48,6 +48,5 @@ export const KV = {
     'kv-delete removed a value',
     'a lease was taken over',
     'records merged from a peer',
-    'concurrent versions were joined',
   ],
 };

@@ -156,6 +156,7 @@ function simplerOnes(decision: Decision): readonly Decision[] {
     case 'reload':
     case 'join':
     case 'return':
+    case 'kv':
       return [];
     default:
       return unreachable(decision);
