@@ -46,7 +46,7 @@ export const acme = {
       pauses: (tx, { afterId }) => afterId !== '' && !tx.memory.waited,
       run: indexAuthorizations,
     },
-    // Not before the node is ready: after a restore, only its peers know which keys it used to list.
+    // Not at the start: after a restore, only peers know which keys this node used to list.
     'publish-eab-keys': { on: ['ready', 'configure'], run: publishKeys },
     'disable-eab-keys': { run: disableRemovedKeys },
   },

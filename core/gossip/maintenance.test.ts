@@ -6,6 +6,8 @@ import { first, last } from '../crdt/lattice.ts';
 import { replicaFrom } from '../crdt/metadata.ts';
 import type { Record } from '../crdt/record.ts';
 import type { ReplicaState } from '../crdt/replica.ts';
+import { emptyReplica } from '../crdt/replica.ts';
+import { HASH } from '../crdt/testing/hash.ts';
 import type { JsonObject } from '../lib/json.ts';
 import { LIMITS } from '../lib/limits.ts';
 import { DAY_MS } from '../lib/time.ts';
@@ -13,7 +15,10 @@ import { SCHEMA } from '../modules.ts';
 import { Client } from '../testing/client.ts';
 import { Cluster, descriptorOf, urlOf } from '../testing/cluster.ts';
 import { Rig } from '../testing/rig.ts';
+import type { Store } from './contract.ts';
+import { Effects } from './effects.ts';
 import type { GossipOptions } from './gossip.ts';
+import { Maintenance } from './maintenance.ts';
 
 const HOUR_MS = 3_600_000;
 const PAGE = { records: 50, bytes: 100_000 };
@@ -243,6 +248,12 @@ test('to start again costs no entry in any vector, unless something was written 
   Client.registered(cluster.rig('c'));
   cluster.run(2);
   assert.ok(entries().length <= before.length + 2);
+});
+
+test('a batch that is still queued when the scrub has finished does nothing', () => {
+  const out = new Effects();
+  new Maintenance(HASH, 1000).scrub({ replica: emptyReplica(SCHEMA, 'a.1', 'boot') } as Store, out);
+  assert.equal(out.list, []);
 });
 
 test.run();

@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { EXIT_CODES, USAGE_CODE } from '../check/verdict.ts';
-import { ACTORS, CHECKERS } from '../registry.ts';
+import { workloadOf } from '../registry.ts';
 import { type Judged, judge } from '../scenario/run.ts';
 import { readScenario, ScenarioError, writeGolden } from '../scenario/scenario.ts';
 import { readArguments } from './arguments.ts';
@@ -93,12 +93,22 @@ function replaySeed(args: readonly string[], where: string): Outcome {
   });
   const parsed = readArguments(args);
   if (typeof parsed === 'string') return bad(parsed);
-  const { values, flags, overrides } = parsed;
-  if (Object.keys(values).join() !== 'seed' || flags.size > 0) {
+  const { values, flags, overrides, workload } = parsed;
+  if (
+    Object.keys(values)
+      .filter((name) => name !== 'workload')
+      .join() !== 'seed' ||
+    flags.size > 0
+  ) {
     return bad('expected --seed NUMBER, and otherwise only options such as --nodes');
   }
   const startMs = performance.now();
-  const { code, events, why } = trySeed({ seed: Number(values.seed), overrides, isChecked: false });
+  const { code, events, why } = trySeed({
+    seed: Number(values.seed),
+    overrides,
+    workload,
+    isChecked: false,
+  });
   if (code !== 0) return { mark: 'FAIL', text: why, code };
   return { mark: 'ok', text: figuresText(events, performance.now() - startMs), code };
 }
@@ -108,7 +118,7 @@ function replayScenario(file: string, isRewriting: boolean): Outcome {
   const startMs = performance.now();
   try {
     const scenario = readScenario(text, file);
-    const cast = { actors: ACTORS, checkers: CHECKERS };
+    const cast = workloadOf(scenario.plan);
     let judged = judge(scenario, cast);
     let isNew = false;
     if (isRewriting && judged.golden !== undefined) {

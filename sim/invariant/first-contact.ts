@@ -7,7 +7,7 @@
 import { EMPTY_VECTOR } from '../../core/crdt/version-vector.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { nodeStory, vectorOfDisk } from '../check/explanation.ts';
-import { mayCall } from '../world/build.ts';
+import { mayCall } from '../world/peer-urls.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'a new node serves when it knows what others knew';

@@ -189,7 +189,8 @@ function believed(
 
 /** The lease on a record that is being processed, or the lease for singleton jobs. */
 function leaseOn(record: Record): Lease | undefined {
-  if (keyText(record) === DUTY) return record.fields['claim'] as unknown as Lease;
+  const key = keyText(record);
+  if (key === DUTY || key.startsWith('lease/kv/')) return leaseOf(record);
   return SCHEMA.stateOf(record) === 'processing' ? leaseOf(record) : undefined;
 }
 

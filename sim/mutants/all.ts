@@ -10,6 +10,7 @@ import { EXCHANGE } from './exchange.ts';
 import { GUARDS } from './guards.ts';
 import { HISTORY } from './history.ts';
 import { ISSUING } from './issuing.ts';
+import { KV_MUTANTS } from './kv.ts';
 import { LOG } from './log.ts';
 import { MEMBERS } from './members.ts';
 import type { Mutant } from './mutant.ts';
@@ -34,6 +35,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...ROTATION,
   ...CLOCK,
   ...ROLLOVER,
+  ...KV_MUTANTS,
 ];
 
 /** Forty seconds of two busy nodes. Each mutant adds only the faults that it needs. */

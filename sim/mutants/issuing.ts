@@ -6,8 +6,7 @@ import type { Record } from '../../core/crdt/record.ts';
 import { fromBase64, fromUtf8, toBase64, toUtf8 } from '../../core/lib/bytes.ts';
 import type { CrlEntry } from '../../core/revocation/crl-entries.ts';
 import { originOf } from '../check/explanation.ts';
-import type { Build } from '../world/environment.ts';
-import type { Machine } from '../world/machine.ts';
+import type { Build, Machine } from '../world/machine.ts';
 import {
   type Damage,
   everyNth,

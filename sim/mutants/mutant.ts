@@ -12,10 +12,11 @@ import type { Now } from '../../core/lib/time.ts';
 import type { Input } from '../../core/modules.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
 import type { Options } from '../plan/options.ts';
+import type { WorkloadName } from '../plan/workload.ts';
 import { createNode } from '../world/build.ts';
 import type { Disk } from '../world/disk.ts';
-import type { Build, Environment } from '../world/environment.ts';
-import type { Machine } from '../world/machine.ts';
+import type { Environment } from '../world/environment.ts';
+import type { Build, Machine } from '../world/machine.ts';
 import type { Changes } from '../world/observation.ts';
 
 export interface Mutant {
@@ -34,6 +35,7 @@ export interface Mutant {
   /** A change that applies to both the sound and the defective build. */
   readonly basis?: Damage;
   readonly build: Damage;
+  readonly workload?: WorkloadName;
   /** Methods of the core that are replaced for the duration of a defective run. */
   readonly patches?: readonly Patch[];
 }

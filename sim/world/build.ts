@@ -9,15 +9,16 @@ import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
 import { issuerOf } from '../../core/gossip/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
-import { SCHEMA } from '../../core/modules.ts';
 import { Node } from '../../core/node.ts';
+import { Node as Runtime } from '../../core/runtime/node.ts';
 import type { SimCrypto } from '../lib/crypto.ts';
 import { stream } from '../lib/prng.ts';
 import { isJoiner } from '../plan/members.ts';
 import type { Options } from '../plan/options.ts';
-import type { Build, Environment } from './environment.ts';
+import type { Environment, SimNode } from './environment.ts';
 import { issueOrLog, withLogCa } from './log-ca.ts';
-import type { Machine } from './machine.ts';
+import type { Build, Machine } from './machine.ts';
+import { peersOf } from './peer-urls.ts';
 import { profilesOf } from './profiles.ts';
 import { withRules } from './rules.ts';
 
@@ -104,7 +105,7 @@ export function soundBuild(crypto: SimCrypto): Build {
   };
 }
 
-export function createNode(machine: Machine, env: Environment, crypto: SimCrypto): Node {
+export function createNode(machine: Machine, env: Environment, crypto: SimCrypto): SimNode {
   const { options, draws } = env;
   const peers = peersOf(machine.index, env);
   const { digestKey } = env;
@@ -114,9 +115,9 @@ export function createNode(machine: Machine, env: Environment, crypto: SimCrypto
   const ownershipTtlMs = options.ownershipTtlSecs * 1000;
   const clockToleranceMs = options.clockToleranceSecs * 1000;
   const times = { ownershipTtlMs, clockToleranceMs };
-  return new Node({
+  const nodeOptions = {
     node: machine.id,
-    replica: replicaAtStart(machine),
+    replica: replicaAtStart(machine, env),
     ...(options.nodes > 1 && {
       gossip: { self, peers, intervalMs, fanOut, page, digestKey, ...times },
     }),
@@ -133,39 +134,24 @@ export function createNode(machine: Machine, env: Environment, crypto: SimCrypto
       nonceWindow: options.nonceWindow,
       parkedInputs: options.parkedInputs,
     },
-  });
-}
-
-/**
- * The peer URLs in a node's configuration. In runs with `rules`, all nodes share one configuration,
- * so each also finds its own URL there.
- */
-export function peersOf(own: number, env: Environment, isReloaded = false): readonly string[] {
-  const { options } = env;
-  return Array.from({ length: options.nodes }, (_, index) => index)
-    .filter((index) => {
-      if (index === own) return options.rules === 1;
-      // Nodes that have joined are added at the next configuration reload.
-      return mayCall(own, index, options) || (isReloaded && env.bootOf(index) > 0);
-    })
-    .map((index) => `http://${env.nodeName(index)}`);
-}
-
-/** Whether `other` is a configured peer: a joining node lists only node 0, and none lists it. */
-export function mayCall(own: number, other: number, options: Options): boolean {
-  if (own === other || isJoiner(other, options)) return false;
-  return other === 0 || !isJoiner(own, options);
+  };
+  if (env.modules === undefined) return new Node(nodeOptions);
+  return new Runtime(
+    env.modules,
+    nodeOptions,
+    draws.below(2 ** 31, BOOT, machine.index, machine.boot),
+  );
 }
 
 /** The replica state on the disk; a fresh database gets an origin that was never used. */
-function replicaAtStart({ disk, id, index, boot }: Machine): ReplicaState {
+function replicaAtStart({ disk, id, index, boot }: Machine, { schema }: Environment): ReplicaState {
   const name = `${id}-${index}-${boot}`;
-  const known = replicaFrom(SCHEMA, disk.metadata, name);
+  const known = replicaFrom(schema, disk.metadata, name);
   if (known !== undefined) {
     assert('origin' in known, `the facts of ${id} cannot be read`);
     return known;
   }
-  const fresh = emptyReplica(SCHEMA, `${id}.${boot * INCARNATIONS}`, name);
+  const fresh = emptyReplica(schema, `${id}.${boot * INCARNATIONS}`, name);
   disk.apply({ records: [], forget: [], metadata: changedMetadata(undefined, fresh) });
   return fresh;
 }

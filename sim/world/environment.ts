@@ -2,23 +2,31 @@
 // replace to prove that a defect is found.
 // Interfaces only; no logic.
 
+import type { Akamu } from '../../core/contract/akamu.ts';
 import type { IssueAnswer, IssueRequest } from '../../core/contract/issuance.ts';
+import type { Schema } from '../../core/crdt/schema.ts';
 import type { BuiltList, CrlOrder } from '../../core/host/ports.ts';
-import type { Node } from '../../core/node.ts';
+import type { Command } from '../../core/modules.ts';
+import type { Node as Runtime } from '../../core/runtime/node.ts';
+import type { Registry } from '../../core/runtime/registry.ts';
 import type { Draws } from '../lib/prng.ts';
 import type { Queue } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
-import type { Machine } from './machine.ts';
 import type { Network } from './network.ts';
 import type { Observation } from './observation.ts';
 import type { Internet } from './world.ts';
+
+export type SimNode = Runtime<Akamu, Command>;
 
 export interface Environment {
   readonly queue: Queue;
   readonly draws: Draws;
   readonly options: Options;
   readonly network: Network;
-  readonly build: Build;
+  readonly build: { issue(request: IssueRequest, node: number): IssueAnswer };
+  /** The modules of each node; undefined for Akamu's. */
+  readonly modules: Registry<Akamu> | undefined;
+  readonly schema: Schema;
   readonly digestKey: readonly [number, number, number, number];
   /** Converts between machine indexes and the names by which peers address them. */
   nodeName(index: number): string;
@@ -35,11 +43,4 @@ export interface Environment {
   broken(node: number, occasion: string, error: unknown): void;
   /** A process has ended. It restarts after `downUs`, or after a default delay if that is 0. */
   died(node: number, downUs: number): void;
-}
-
-/** The parts that a mutant may replace. */
-export interface Build {
-  /** Creates a node from the contents of the machine's disk. */
-  createNode(machine: Machine, env: Environment): Node;
-  issue(request: IssueRequest, node: number): IssueAnswer;
 }

@@ -2,21 +2,21 @@
 // crash between events or at any boundary of the executor (core/runtime/executor.ts).
 // Invariant: only the disk and the vote file survive a process.
 
+import type { IssueAnswer, IssueRequest } from '../../core/contract/issuance.ts';
 import type { Policy } from '../../core/contract/policy.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { Node } from '../../core/node.ts';
 import type { Boundary } from '../../core/runtime/executor.ts';
 import type { NodeClock } from '../lib/clock.ts';
 import type { CrashDecision } from '../plan/plan.ts';
-import { peersOf } from './build.ts';
 import { Disk } from './disk.ts';
-import type { Environment } from './environment.ts';
+import type { Environment, SimNode } from './environment.ts';
 import { VoteFile } from './log-key.ts';
 import { type Message, refusalOf } from './message.ts';
 import { keysAtStart, type NodeKeys } from './node-keys.ts';
 import type { CrashPoint, DiskExchange } from './observation.ts';
+import { peersOf } from './peer-urls.ts';
 import { withRollover } from './rollover.ts';
 import { type Platform, Process } from './shell.ts';
 import { DISK_FAILURE } from './storage.ts';
@@ -29,20 +29,27 @@ type Death =
   | { readonly kind: 'crash'; readonly point: CrashPoint }
   | { readonly kind: 'stop'; readonly reason: string };
 
+/** The parts that a mutant may replace. */
+export interface Build {
+  /** Creates a node from the contents of the machine's disk. */
+  createNode(machine: Machine, env: Environment): SimNode;
+  issue(request: IssueRequest, node: number): IssueAnswer;
+}
+
 export class Machine implements NodeView, Platform {
   readonly index: number;
   readonly clock: NodeClock;
   /** The node ID that its process runs under. */
   id: string;
   policy: Policy;
-  disk: Disk = new Disk();
+  disk: Disk;
   readonly voteFile: VoteFile = new VoteFile();
   /** The KEM keys of the running process, or of the last one. */
   keys!: NodeKeys;
   /** How many processes have started. */
   boot = 0;
   /** The running node, for its gauges. */
-  node: Node | undefined;
+  node: SimNode | undefined;
   /** Multiplies the duration of commits and reads. */
   slowdown = 1;
   /** The next commit fails. */
@@ -51,14 +58,20 @@ export class Machine implements NodeView, Platform {
   mayRun = true;
   /** Another machine has been started with a copy of its disk. */
   wasCloned = false;
-  readonly #env: Environment;
+  readonly #env: Environment & { readonly build: Build };
   #running: Process | undefined;
   #armed: ArmedCrash | undefined;
   #boundariesLeft = 0;
 
-  constructor(env: Environment, index: number, clock: NodeClock, policy: Policy) {
+  constructor(
+    env: Environment & { readonly build: Build },
+    index: number,
+    clock: NodeClock,
+    policy: Policy,
+  ) {
     this.#env = env;
     this.index = index;
+    this.disk = new Disk(env.schema);
     this.clock = clock;
     this.policy = policy;
     this.id = env.nodeName(index);
