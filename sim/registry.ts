@@ -1,5 +1,5 @@
-// Who takes part in a run by default, and what a seed is planned with: the lists to add to.
-// Invariant: the order is part of the trace; append only.
+// The default planners, actors and checkers of a run. Their order affects the trace, so only append
+// to these lists.
 
 import { clients } from './actor/client.ts';
 import { planClients } from './actor/client-plan.ts';
@@ -10,10 +10,13 @@ import { planRecalls } from './actor/recalls.ts';
 import { planTasks } from './actor/server-tasks.ts';
 import type { MarkName } from './check/marks.ts';
 import { CHECKERS } from './invariant/all.ts';
+import { KV } from './kv/workload.ts';
 import { planFaults } from './plan/faults.ts';
 import { planMembers } from './plan/members.ts';
 import type { Options } from './plan/options.ts';
 import { type Plan, type Planner, planOf } from './plan/plan.ts';
+import { disabledOptions, type WorkloadName } from './plan/workload.ts';
+import type { Setup } from './run.ts';
 import type { ActorFactory } from './world/world.ts';
 
 export { CHECKERS };
@@ -32,8 +35,8 @@ export const PLANNERS: readonly Planner[] = [
 export const ACTORS: readonly ActorFactory[] = [clients, operators];
 
 /**
- * Situations a swarm must reach, when it has so many seeds. Each comes about in one world of twelve
- * at least, so a swarm that misses one has lost it: one in thousands does so by chance.
+ * Marks that a swarm of at least REQUIRED_MARKS_SEEDS seeds must hit. Each occurs in one run in
+ * twelve or more, so a miss means lost coverage: by chance, only one swarm in thousands misses.
  */
 export const REQUIRED_MARKS: readonly MarkName[] = [
   'records merged from a peer',
@@ -69,7 +72,31 @@ export const REQUIRED_MARKS: readonly MarkName[] = [
 ];
 export const REQUIRED_MARKS_SEEDS = 100;
 
-/** The plan of a seed with everything that takes part by default. */
-export function defaultPlan(seed: number, overrides: Partial<Options> = {}): Plan {
-  return planOf(seed, overrides, PLANNERS);
+/** The plan for a seed, using the default planners. */
+export function defaultPlan(
+  seed: number,
+  overrides: Partial<Options> = {},
+  workload: WorkloadName = 'acme',
+): Plan {
+  const { planners } = workloadOf({ workload });
+  const plan = planOf(seed, { ...overrides, ...disabledOptions(workload) }, planners);
+  return workload === 'acme' ? plan : { ...plan, workload };
+}
+
+export interface Workload extends Setup {
+  readonly planners: readonly Planner[];
+  readonly requiredMarks: readonly string[];
+}
+
+const WORKLOADS: { readonly [name in WorkloadName]: Workload } = {
+  acme: { planners: PLANNERS, actors: ACTORS, checkers: CHECKERS, requiredMarks: REQUIRED_MARKS },
+  kv: KV,
+};
+
+export function workloadOf({
+  workload = 'acme',
+}: {
+  readonly workload?: WorkloadName | undefined;
+}): Workload {
+  return WORKLOADS[workload];
 }

@@ -1,12 +1,14 @@
-// A world in operation: it owns time, machines, network and actors, and is what they see of each
-// other. Invariant: nothing happens but through its queue. Never here: what a plan contains
-// (plan/plan.ts), how long a run goes on (run.ts), which faults do what (faults.ts).
+// A running simulation: owns virtual time, the machines, the network and the actors, and connects
+// them. Everything happens through its event queue. See plan/plan.ts for plans, run.ts for the
+// phases of a run and faults.ts for fault injection.
 
 import type { WebRequest } from '../core/contract/input.ts';
 import { type KeyedHash, keyedHash } from '../core/crdt/digest.ts';
-import type { CrlOrder } from '../core/host/ports.ts';
+import type { Schema } from '../core/crdt/schema.ts';
+import type { BuiltList, CrlOrder } from '../core/host/ports.ts';
 import { assert } from '../core/lib/assert.ts';
-import type { Command } from '../core/modules.ts';
+import { type Command, SCHEMA } from '../core/modules.ts';
+import { type CrlEntry, CrlScan } from '../core/revocation/crl-entries.ts';
 import { MS, NodeClock, SECOND } from './lib/clock.ts';
 import type { SimCrypto } from './lib/crypto.ts';
 import { Draws, stream } from './lib/prng.ts';
@@ -18,7 +20,8 @@ import type { Recorder } from './trace/recorder.ts';
 import { fillArchive } from './world/archive.ts';
 import { BASE_URL, policyOf } from './world/build.ts';
 import { Liars } from './world/byzantine.ts';
-import type { Build, Environment } from './world/environment.ts';
+import type { Environment } from './world/environment.ts';
+import type { Build } from './world/machine.ts';
 import { Machine } from './world/machine.ts';
 import type { Content, Message } from './world/message.ts';
 import { Network } from './world/network.ts';
@@ -28,7 +31,7 @@ import type { Actor, Internet, OpenRequest, World } from './world/world.ts';
 const SKEW = stream('clock.skew');
 const DRIFT = stream('clock.drift');
 const UPTIME = stream('clock.uptime');
-/** A supervisor starts a process that ended by itself. */
+/** The delay before a supervisor restarts a process that exited. */
 const RESTART_US: number = 2 * SECOND;
 
 interface OpenCall {
@@ -45,13 +48,15 @@ export class Simulation implements World, Environment {
   readonly network: Network;
   readonly liars: Liars;
   readonly build: Build;
+  readonly modules: Environment['modules'];
+  readonly schema: Schema;
   readonly crypto: SimCrypto;
   readonly baseUrl: string = BASE_URL;
   readonly digestKey = [1, 2, 3, 4] as const;
   readonly hash: KeyedHash;
   readonly nodes: readonly Machine[];
   phase: Phase = 'safety';
-  /** What the core threw, when it did. */
+  /** Set if the core threw. */
   failure:
     | { readonly node: number; readonly occasion: string; readonly error: unknown }
     | undefined;
@@ -59,9 +64,9 @@ export class Simulation implements World, Environment {
   readonly #recorder: Recorder;
   readonly #calls = new Map<number, OpenCall>();
   readonly #commands = new Map<number, (reply: Reply) => void>();
-  /** When a machine that is down is started, whoever asks for it last. */
+  /** The pending start of each machine. The latest request wins. */
   readonly #starts = new Map<number, Timer>();
-  /** Removed from the cluster for good. */
+  /** Nodes that were permanently removed from the cluster. */
   readonly #retired = new Set<number>();
   #lastCall = 0;
 
@@ -69,7 +74,7 @@ export class Simulation implements World, Environment {
     seed: number,
     options: Options,
     recorder: Recorder,
-    parts: { readonly crypto: SimCrypto; readonly build: Build },
+    parts: Pick<Simulation, 'crypto' | 'build' | 'modules'>,
   ) {
     this.seed = seed;
     this.options = options;
@@ -78,6 +83,8 @@ export class Simulation implements World, Environment {
     this.crypto = parts.crypto;
     this.hash = keyedHash(this.digestKey, this.crypto.primitives.sha256);
     this.build = parts.build;
+    this.modules = parts.modules;
+    this.schema = parts.modules?.schema ?? SCHEMA;
     this.liars = new Liars(options, this.draws, (name, node) => this.mark(name, node));
     this.network = new Network(this);
     this.nodes = Array.from({ length: options.nodes }, (_, index) => {
@@ -100,7 +107,7 @@ export class Simulation implements World, Environment {
     return this.#actors;
   }
 
-  /** The actors come once, when the world is there. */
+  /** Starts the simulation. Called once, since the actors need the simulation to exist first. */
   begin(actors: readonly Actor[]): void {
     this.#actors = actors;
     const { archive, nodes } = this.options;
@@ -187,7 +194,7 @@ export class Simulation implements World, Environment {
     else this.#reply(message);
   }
 
-  /** Starts a machine after a while, unless somebody starts it before. */
+  /** Starts a machine after a delay, unless it is already up by then. */
   startLater(node: number, delayUs: number): void {
     this.#starts.get(node)?.cancel();
     const timer = this.queue.add(this.nowUs + delayUs, () => {
@@ -221,10 +228,13 @@ export class Simulation implements World, Environment {
     return internet;
   }
 
-  buildCrl(node: number, order: CrlOrder): Uint8Array {
+  buildCrl(node: number, order: CrlOrder): BuiltList {
     const { disk } = this.nodes[node]!;
-    const found = disk.select({ kind: 'certificate', state: 'revoked', limit: 100_000 });
-    return this.crypto.buildCrl({ ...order, revoked: found.map(({ id }) => id) });
+    // The gossip batch size varies by seed, so some runs need several pages.
+    const scan = new CrlScan(order, this.options.pageRecords);
+    const revoked: CrlEntry[] = [];
+    while (scan.query) revoked.push(...scan.take(disk.select(scan.query)));
+    return { der: this.crypto.buildCrl({ ...order, revoked }), unnoted: scan.unnoted };
   }
 
   broken(node: number, occasion: string, error: unknown): void {
@@ -235,7 +245,7 @@ export class Simulation implements World, Environment {
     this.startLater(node, downUs > 0 ? downUs : RESTART_US);
   }
 
-  /** An operator speaks to an admin listener. */
+  /** Sends an operator's request to a node's admin listener. */
   #tell(
     client: number,
     node: number,

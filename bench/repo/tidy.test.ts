@@ -29,7 +29,7 @@ const ROOMS: { readonly [top: string]: string } = {
   core: 'host . kv ca revocation notifications audit acme operators issuance-log cluster object web contract runtime gossip lease crdt lib',
   io: 'driver store channel identity config validate config/setting files crypto .',
   server: '. cli console welcome http admin jobs records node peer issuance-log ca x509 host',
-  sim: 'cli viewer mutants scenario . trace invariant check actor world plan exhaustive lib',
+  sim: 'cli viewer mutants scenario . kv trace invariant check actor world plan exhaustive lib',
   bench: 'repo tests deploy benchmark interop chaos crash database load rig',
 };
 
@@ -164,11 +164,12 @@ test('every ACME problem type is provoked by a test', () => {
 });
 
 test('every limit of the core is used', () => {
-  const table = readFileSync(join(ROOT, 'core/contract/limits.ts'), 'utf8');
+  const tables = ['core/lib/limits.ts', 'core/contract/limits.ts'];
+  const table = tables.map((path) => readFileSync(join(ROOT, path), 'utf8')).join('');
   const names = [...table.matchAll(/^ {2}(\w+): [\d_]+,$/gm)].map((match) => match[1]!);
   const unused = names.filter((name) => {
     return !SHIPPED.some(({ path, text }) => {
-      return path !== 'core/contract/limits.ts' && text.includes(`LIMITS.${name}`);
+      return !tables.includes(path) && text.includes(`LIMITS.${name}`);
     });
   });
   assert.equal(unused, []);

@@ -189,31 +189,41 @@ export class Gossip {
     switch (input.kind) {
       case 'unreachable':
         this.#peers.failed(input.peer, now.monoMs);
-        return out.commit(replica, { state: stall(replica, input.peer) });
+        out.commit(replica, { state: stall(replica, input.peer) });
+        return;
       case 'handshake-failed':
-        return membership.missed(input.url, input.reason, now.monoMs);
+        membership.missed(input.url, input.reason, now.monoMs);
+        return;
       case 'load-members':
-        return loadMembers(store, out, membership, input.afterId);
+        loadMembers(store, out, membership, input.afterId);
+        return;
       case 'announce':
-        return announce(store, out, membership.self);
+        announce(store, out, membership.self);
+        return;
       case 'register':
-        return void register(store, out, input.descriptor);
+        register(store, out, input.descriptor);
+        return;
       case 'rotate':
         announce(store, out, input.descriptor, input.by);
-        return out.afterCommit({ kind: 'rotated', descriptor: input.descriptor });
+        out.afterCommit({ kind: 'rotated', descriptor: input.descriptor });
+        return;
       case 'establish':
-        return out.commit(replica, { state: { ...replica, isEstablished: true } });
+        out.commit(replica, { state: { ...replica, isEstablished: true } });
+        return;
       case 'scrub':
-        return this.#maintenance.scrub(store, out);
+        this.#maintenance.scrub(store, out);
+        return;
       case 'adopt-orphans':
-        return this.#maintenance.adoptOrphans(store, out);
+        this.#maintenance.adoptOrphans(store, out);
+        return;
       case 'piggyback-start': {
         const encoder = this.#sessions.codecs.of(input.peer).speech(this.#sessions.sha256);
         // No peer is named, so that it does not continue a fetch that may be in progress.
-        return out.push({
+        out.push({
           kind: 'piggyback',
           body: encodeRequest(syncRequest(replica, ''), encoder),
         });
+        return;
       }
       default:
         // A removed node stops gossiping, even with messages in flight.
@@ -224,11 +234,13 @@ export class Gossip {
   #message(store: Store, input: Message, out: Effects): void {
     const sessions = this.#sessions;
     if (input.kind === 'handshake') {
-      return receiveHandshake(store, out, this.#membership, input.url, input.descriptor);
+      receiveHandshake(store, out, this.#membership, input.url, input.descriptor);
+      return;
     }
     if (input.kind === 'sync') {
       assert(input.peer !== this.#membership.self.node, 'a node never syncs with itself');
-      return startSync(store, out, sessions, input);
+      startSync(store, out, sessions, input);
+      return;
     }
     const { from: peer } = input;
     const isResponse = input.kind === 'sync-response';

@@ -48,6 +48,8 @@ export class Maintenance {
   /** Scrubs one batch, and queues the next. */
   scrub(store: Store, out: Effects): void {
     const { replica } = store;
+    // A scrub that was restarted has two chains of batches, and the other one has finished it.
+    if (replica.scrub === null) return;
     const keys: Record[] = [];
     const update = scrub(replica, viewOf(store), this.#hash, LIMITS.selectionPage, (row) => {
       keys.push(row);

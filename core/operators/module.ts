@@ -23,7 +23,7 @@ export const operators = {
     'delete-operator': { run: changeOperator },
     'end-sessions': { run: changeOperator },
   },
-  jobs: { 'note-operators': { run: (tx) => void noteOperators(tx) } },
+  jobs: { 'note-operators': { on: ['ready'], run: (tx) => void noteOperators(tx) } },
   committed: (_, { records }) =>
     records.some(({ kind }) => kind === OPERATOR.name) ? [HAD_OPERATOR] : [],
 } satisfies Module;

@@ -220,7 +220,7 @@ export class Node<A extends App, Command extends Named> {
 
   /** An input of the kind `request` comes from a client: it is answered, abandoned or turned away. */
   #start(name: string, run: Runnable<A>['run'], isScan = false, input?: A['input']): void {
-    const { request, entropy } = (name === 'request' ? input! : {}) as ClientRequest;
+    const { request, entropy } = (name === 'request' ? input! : {}) as RequestInput;
     const memory = freshMemory(this.#state.now, entropy);
     this.#runnable.push({ name, request, isScan, memory, loads: 0, missed: [], run, input });
   }
@@ -325,4 +325,4 @@ export class Node<A extends App, Command extends Named> {
   }
 }
 
-type ClientRequest = { readonly request?: number; readonly entropy?: Uint8Array };
+type RequestInput = { readonly request?: number; readonly entropy?: Uint8Array };

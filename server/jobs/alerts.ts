@@ -2,6 +2,7 @@
 // core/notifications/due.ts decides which of them are sent.
 // Invariant: names that clients chose appear on their own lines, never in a title.
 
+import { issuingOf } from '../../core/ca/rollover.ts';
 import type { LogStatus } from '../../core/issuance-log/status.ts';
 import {
   CERTIFICATES,
@@ -14,8 +15,9 @@ import { firstOf } from '../../io/printable.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Room } from '../host/disk.ts';
 import type { OperatorSide } from '../node/engine.ts';
-import { type Authorities, issuingOf } from '../node/policy.ts';
-import { type CertificateItem, findCertificates } from '../records/certificates.ts';
+import type { Authorities } from '../node/policy.ts';
+import type { CertificateItem } from '../records/certificates.ts';
+import { findCertificates } from '../records/certificates.ts';
 import { type Place, readPlace } from '../records/find.ts';
 
 export interface Finding {

@@ -1,6 +1,5 @@
-// One run of one seed, told from its first line to its last.
-// Invariant: the first line names the seed and every option; the last ones counts, time, hash and
-// verdict.
+// Runs one seed and prints the result. The first line gives the seed and every option; the last
+// lines give the counts, the time, the trace hash and the verdict.
 
 import type { Violation } from '../check/checker.ts';
 import { EXIT_CODES, type Result } from '../check/verdict.ts';
@@ -15,15 +14,15 @@ import { DiagramBuilder } from '../trace/diagram.ts';
 import { lineOf, TRACE_LEGEND, timeText } from '../trace/line.ts';
 import type { TraceSink } from '../trace/recorder.ts';
 import { writePage } from './page.ts';
-import { CAST } from './registry.ts';
+import { setupOf } from './registry.ts';
 import type { Command, Session } from './session.ts';
 
 /** Exit code when two runs of one plan differ. */
 export const NOT_DETERMINISTIC = 5;
 
 export const runOne: Command = (session) => {
-  const { values, flags, overrides } = session.arguments;
-  const plan = defaultPlan(Number(values.seed ?? 1), overrides);
+  const { values, flags, overrides, workload } = session.arguments;
+  const plan = defaultPlan(Number(values.seed ?? 1), overrides, workload);
   session.print(`seed=${plan.seed} ${optionsText(plan.options)}`);
   if (flags.has('plan')) {
     for (const decision of plan.decisions) {
@@ -35,7 +34,7 @@ export const runOne: Command = (session) => {
   return tell(session, plan);
 };
 
-/** Runs a plan, prints what came of it, and gives the exit code. `execute` runs it, once. */
+/** Runs a plan with one call of `execute`, prints the result and returns the exit code. */
 export function tell(
   session: Session,
   plan: Plan,
@@ -49,7 +48,7 @@ export function tell(
   const sinks: TraceSink[] = diagram === undefined ? [] : [diagram.sink];
   if (flags.has('trace')) sinks.push((seen, index) => session.print(lineOf(seen, index)));
   const result = execute({
-    ...CAST,
+    ...setupOf(plan),
     ...(sinks.length > 0 && {
       traceSink: (seen, index, hash) => {
         for (const sink of sinks) sink(seen, index, hash);
@@ -69,15 +68,15 @@ export function tell(
 }
 
 /**
- * Runs the plan again; the lines that name the first difference, or undefined. Every step is in the
- * hash, so only a plan whose hash differs is run twice more, side by side. `isWhole`: false when the
- * result is of a run that was stopped.
+ * Reruns the plan to check determinism. Returns a description of the first difference, or
+ * undefined. The trace hash covers every step, so the slow event-by-event comparison is needed only
+ * if the hashes differ, or if `result` is from a run that was cut short (`isWhole` false).
  */
 export function check(plan: Plan, result: Result, isWhole = true): readonly string[] | undefined {
-  const second = isWhole ? run(plan, CAST).traceHash : undefined;
+  const second = isWhole ? run(plan, setupOf(plan)).traceHash : undefined;
   if (second === result.traceHash) return undefined;
   const again = checkDeterminism((traceSink) => {
-    run(plan, { ...CAST, traceSink });
+    run(plan, { ...setupOf(plan), traceSink });
   });
   if (again.divergence !== undefined) return again.divergence;
   if (!isWhole) return undefined;

@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { EXIT_CODES, USAGE_CODE } from '../check/verdict.ts';
-import { ACTORS, CHECKERS } from '../registry.ts';
+import { workloadOf } from '../registry.ts';
 import { type Judged, judge } from '../scenario/run.ts';
 import { readScenario, ScenarioError, writeGolden } from '../scenario/scenario.ts';
 import { readArguments } from './arguments.ts';
@@ -21,7 +21,7 @@ const USAGE = `Usage: npm run scenarios -- [WORDS...] [--rewrite]
   --rewrite  regenerate golden traces`;
 
 interface Case {
-  /** What the words on the command line are looked for in. */
+  /** The text that command-line words are matched against. */
   readonly searchText: string;
   readonly name: string;
   readonly replay: () => Outcome;
@@ -72,7 +72,7 @@ function scenarioCases(isRewriting: boolean): readonly Case[] {
   });
 }
 
-/** Each line has the simulator's arguments for one run, and after `#` what the bug was. */
+/** Each line holds the simulator's arguments for one run, then `#` and the bug's description. */
 function seedCases(): readonly Case[] {
   if (!existsSync(SEEDS_FILE)) return [];
   const lines = readFileSync(SEEDS_FILE, 'utf8').split('\n');
@@ -93,12 +93,22 @@ function replaySeed(args: readonly string[], where: string): Outcome {
   });
   const parsed = readArguments(args);
   if (typeof parsed === 'string') return bad(parsed);
-  const { values, flags, overrides } = parsed;
-  if (Object.keys(values).join() !== 'seed' || flags.size > 0) {
+  const { values, flags, overrides, workload } = parsed;
+  if (
+    Object.keys(values)
+      .filter((name) => name !== 'workload')
+      .join() !== 'seed' ||
+    flags.size > 0
+  ) {
     return bad('expected --seed NUMBER, and otherwise only options such as --nodes');
   }
   const startMs = performance.now();
-  const { code, events, why } = trySeed({ seed: Number(values.seed), overrides, isChecked: false });
+  const { code, events, why } = trySeed({
+    seed: Number(values.seed),
+    overrides,
+    workload,
+    isChecked: false,
+  });
   if (code !== 0) return { mark: 'FAIL', text: why, code };
   return { mark: 'ok', text: figuresText(events, performance.now() - startMs), code };
 }
@@ -108,7 +118,7 @@ function replayScenario(file: string, isRewriting: boolean): Outcome {
   const startMs = performance.now();
   try {
     const scenario = readScenario(text, file);
-    const cast = { actors: ACTORS, checkers: CHECKERS };
+    const cast = workloadOf(scenario.plan);
     let judged = judge(scenario, cast);
     let isNew = false;
     if (isRewriting && judged.golden !== undefined) {
@@ -135,7 +145,7 @@ function figuresText(events: number, hostMs: number): string {
   return `${String(events).padStart(7)} events ${Math.round(hostMs)} ms`;
 }
 
-/** `situations/a node crashes.toml` without folder and ending, dashes as spaces. */
+/** A scenario's path under FOLDER, without the extension and with spaces for dashes. */
 function nameOf(file: string): string {
   return spaced(relative(FOLDER, file).replace(/\.toml$/, ''));
 }

@@ -1,17 +1,19 @@
-// One seed of a swarm: its world is run, and what the swarm wants to know of it is plain data, which
-// crosses threads. Invariant: a function of the task.
+// Runs one seed of a swarm. The outcome depends only on the task, and is plain data so that it can
+// be sent between threads.
 
 import { EXIT_CODES, type Result, type Verdict } from '../check/verdict.ts';
 import type { Options } from '../plan/options.ts';
+import type { WorkloadName } from '../plan/workload.ts';
 import { defaultPlan } from '../registry.ts';
 import { run } from '../run.ts';
 import { check, NOT_DETERMINISTIC } from './one.ts';
-import { CAST } from './registry.ts';
+import { setupOf } from './registry.ts';
 
 export interface SeedTask {
   readonly seed: number;
   readonly overrides: Partial<Options>;
-  /** Runs it twice. */
+  readonly workload?: WorkloadName;
+  /** Run the seed twice to check determinism. */
   readonly isChecked: boolean;
 }
 
@@ -19,13 +21,13 @@ export interface SeedOutcome extends Pick<Result, 'events' | 'virtualUs' | 'mark
   readonly seed: number;
   readonly verdict: Verdict | 'nondeterministic';
   readonly code: number;
-  /** What went wrong, in one line; the verdict when nothing did. */
+  /** A one-line reason for the failure, or just the verdict if it passed. */
   readonly why: string;
 }
 
-export function trySeed({ seed, overrides, isChecked }: SeedTask): SeedOutcome {
-  const plan = defaultPlan(seed, overrides);
-  const result = run(plan, CAST);
+export function trySeed({ seed, overrides, workload, isChecked }: SeedTask): SeedOutcome {
+  const plan = defaultPlan(seed, overrides, workload);
+  const result = run(plan, setupOf(plan));
   const { events, virtualUs, marks, figures, verdict } = result;
   const seen = { seed, events, virtualUs, marks, figures };
   const divergence = isChecked ? check(plan, result) : undefined;

@@ -1,8 +1,8 @@
-// Do all nodes end up the same? In the liveness phase: do their vectors become equal; at the end:
-// are the contents the same record for record, and do the digests say the same as the contents.
-// Sees: a node that stays behind, contents that differ under equal vectors, a digest that does not
-// follow its contents. Cannot see: in which order it happened. Excuses: what may have been swept;
-// what a liar says of the time of a deletion, since tombstones are in no digest.
+// Checks that all nodes converge: version vectors become equal in the liveness phase, and at the
+// end all nodes hold the same records and each digest matches its node's records.
+// Detects: a lagging node, different records under equal vectors, a wrong digest. Misses: the order
+// of events. Allows: records that may have been swept; deletion times forged by a Byzantine node,
+// since digests exclude tombstones.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { advance, digestFrom, EMPTY_DIGEST } from '../../core/crdt/digest.ts';
@@ -10,7 +10,6 @@ import { replicaFrom } from '../../core/crdt/metadata.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { sameVector } from '../../core/crdt/version-vector.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
-import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { mayBeSwept, trueMs } from '../check/content.ts';
 import { recordText, storyOf, vectorOfDisk } from '../check/explanation.ts';
@@ -19,7 +18,7 @@ import type { NodeView, WorldView } from '../world/world.ts';
 const PROMISE = 'everybody ends up the same';
 
 export function convergence(): Checker {
-  /** Something can be apart although all have seen the same: a liar or a damaged disk brought it about. */
+  /** A damaged disk, like a Byzantine node, can make records differ under equal vectors. */
   let mayBeApart = false;
   const behind = (world: WorldView): string | undefined => {
     return waitsFor(world, mayBeApart || world.options.liars > 0);
@@ -52,18 +51,18 @@ function waitsFor(world: WorldView, mayBeApart: boolean): string | undefined {
   if (odd !== undefined) {
     return `the vectors of n0 and n${odd.index} differ: ${difference(first!, odd)}`;
   }
-  // That is noticed after the vectors are equal, and healed then.
-  const apart = mayBeApart ? others.find((node) => isApart(first!, node, world.nowUs)) : undefined;
+  // Nodes detect and repair such divergence only after their vectors are equal.
+  const apart = mayBeApart ? others.find((node) => isApart(first!, node, world)) : undefined;
   return apart && `n${first!.index} and n${apart.index} have not noticed that they differ`;
 }
 
-function isApart(a: NodeView, b: NodeView, nowUs: number): boolean {
+function isApart(a: NodeView, b: NodeView, world: WorldView): boolean {
   const isHeld = (record: Record, by: NodeView): boolean => {
     const other = by.disk.get(record.kind, record.id);
     return (
       other === record ||
-      SCHEMA.isTombstone(record) ||
-      (other === undefined ? mayBeSwept(record, nowUs) : sameJson(record.fields, other.fields))
+      world.schema.isTombstone(record) ||
+      (other === undefined ? mayBeSwept(record, world) : sameJson(record.fields, other.fields))
     );
   };
   return (
@@ -82,7 +81,7 @@ function difference(a: NodeView, b: NodeView): string {
   return parts.join(', ');
 }
 
-/** The first record that the node has otherwise than node 0. */
+/** Reports the first record that differs between this node and node 0. */
 function different(world: WorldView, node: NodeView): Finding | undefined {
   const first = world.nodes[0]!;
   const odd = oneWay(world, first, node) ?? oneWay(world, node, first);
@@ -101,23 +100,28 @@ function oneWay(
   for (const record of from.disk.records()) {
     const other = to.disk.get(record.kind, record.id);
     if (other === record) continue;
-    if (other === undefined && (SCHEMA.isTombstone(record) || mayBeSwept(record, world.nowUs)))
+    if (other === undefined && (world.schema.isTombstone(record) || mayBeSwept(record, world)))
       continue;
-    if (world.options.liars > 0 && other && SCHEMA.isTombstone(record) && SCHEMA.isTombstone(other))
+    if (
+      world.options.liars > 0 &&
+      other &&
+      world.schema.isTombstone(record) &&
+      world.schema.isTombstone(other)
+    )
       continue;
     if (other === undefined || !sameJson(record.fields, other.fields)) return [record, other];
   }
   return undefined;
 }
 
-/** Whether the stored digest is that of the contents, over what has not expired. */
+/** Reports a stored digest that does not match the unexpired records. */
 function misdigested(world: WorldView, { index, disk }: NodeView): Finding | undefined {
-  const replica = replicaFrom(SCHEMA, disk.metadata, '');
+  const replica = replicaFrom(world.schema, disk.metadata, '');
   if (replica === undefined || !('origin' in replica)) return undefined;
   const day = Math.max(Math.floor(trueMs(world.nowUs) / DAY_MS) + 1, replica.digest.horizonDay);
   const steps = [...disk.records()].map((after) => ({ before: undefined, after }));
   const empty = { ...EMPTY_DIGEST, horizonDay: replica.digest.horizonDay };
-  const real = digestFrom(advance(SCHEMA, empty, world.hash, steps), day);
+  const real = digestFrom(advance(world.schema, empty, world.hash, steps), day);
   const kept = digestFrom(replica.digest, day);
   if (real === kept) return undefined;
   const story = [`n${index} keeps the digest ${kept}, but its contents have ${real}`];

@@ -1,11 +1,10 @@
-// Is anything lost that was durable? After every start a disk holds at least what was on it, and at
-// the end every node holds at least what is still on some disk that nobody exchanged.
-// Sees: lost, torn or reordered commits, records that vanish or shrink, on one node and in all.
-// Cannot see: answers that claim more than the disk had (durable-before-visible.ts).
-// Excuses: what was on no other disk when a disk was exchanged; what has expired and been swept.
+// Checks that durable data is never lost. After each start a disk holds at least what it held
+// before, and at the end every node holds at least what remains on any disk.
+// Detects: lost, torn or reordered commits; records that vanish or regress, on one node or all.
+// Misses: responses ahead of the disk (durable-before-visible.ts).
+// Allows: losing data that existed only on a replaced disk; sweeping expired records.
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
-import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { lowered, mayBeSwept } from '../check/content.ts';
 import { recordText, storyOf } from '../check/explanation.ts';
@@ -14,7 +13,7 @@ import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'nothing acknowledged is lost';
 const WATCHES: readonly ObservationKind[] = ['durable', 'start', 'disk'];
-/** A loss of many records is told by the first few. */
+/** When many records are lost, only the first few are reported. */
 const MAX_FINDINGS = 3;
 
 export function durability(): Checker {
@@ -64,14 +63,14 @@ function observe(
   }
 }
 
-/** What expires goes when its time has passed for everybody, and what does not only once deleted. */
+/** Reports a record removed before its retention ended in true time (deletable kinds aside). */
 function goneEarly(
   world: WorldView,
   node: number,
   record: Record | undefined,
 ): Finding | undefined {
-  if (record === undefined || SCHEMA.isDeletable(record.kind)) return undefined;
-  if (mayBeSwept(record, world.nowUs)) return undefined;
+  if (record === undefined || world.schema.isDeletable(record.kind)) return undefined;
+  if (mayBeSwept(record, world)) return undefined;
   const end = `n${node} removes ${recordText(record)} before its time`;
   return { promise: PROMISE, nodes: [node], story: storyOf(world, record.id, end) };
 }
@@ -90,14 +89,14 @@ function lossOf(
 ): Finding | undefined {
   const now = disk.get(record.kind, record.id);
   if (now === record) return undefined;
-  const field = now && lowered(record.kind, record.fields, now.fields);
+  const field = now && lowered(world.schema, record.kind, record.fields, now.fields);
   if (now !== undefined && field === undefined) return undefined;
   const end = now === undefined ? 'it is gone' : `its ${field} is lower: ${recordText(now)}`;
   const story = storyOf(world, record.id, `n${node} had ${recordText(record)}; ${end}`);
   return { promise: PROMISE, nodes: [node], story };
 }
 
-/** Every live node against everything that is known to be on some disk. */
+/** Compares every live node with every record known to be on some disk. */
 function lostAtEnd(world: WorldView, rows: readonly Map<string, Record>[]): readonly Finding[] {
   const findings: Finding[] = [];
   for (const [origin, own] of rows.entries()) {
@@ -107,9 +106,13 @@ function lostAtEnd(world: WorldView, rows: readonly Map<string, Record>[]): read
       for (const { index, isUp, disk } of world.cluster) {
         if (!isUp || disk.get(record.kind, record.id) === record) continue;
         // A node that swept earlier than others is not behind.
-        if (index !== origin && mayBeSwept(record, world.nowUs)) continue;
-        // Nor is one that let a record go before it heard who had deleted it.
-        if (index !== origin && SCHEMA.isTombstone(record) && !disk.get(record.kind, record.id))
+        if (index !== origin && mayBeSwept(record, world)) continue;
+        // Nor is one that dropped a deleted record without receiving its tombstone.
+        if (
+          index !== origin &&
+          world.schema.isTombstone(record) &&
+          !disk.get(record.kind, record.id)
+        )
           continue;
         const finding = lossOf(world, index, record, disk);
         if (finding !== undefined) findings.push(finding);

@@ -1,17 +1,17 @@
-// Does anything leave a node that is not durable there yet? Twice over: every effect that shows
-// something waits for all changes emitted before it; and what answers, asks and pages say is looked
-// up on the disk at that moment. An ask for the next page of a fetch and what another
-// node has answered need not wait (core/contract/effect.ts). Sees: effects that overtake a commit, answers and pages made before
-// their persist, a vector that speaks for what is not on disk. Cannot see: statuses that depend on
-// clocks (answers.ts has them). Excuses: a valid order whose certificate was durable at another
-// node and has not come yet; a page that was made before a record of it was forgotten.
+// Checks that nothing leaves a node before it is durable there. Each visible effect must wait for
+// all earlier commits, and the contents of responses, sync requests and deltas must be on disk.
+// Requests for the next delta and forwarded responses need not wait (core/contract/effect.ts).
+// Detects: effects that overtake a commit, responses and deltas emitted before their persist, a
+// vector ahead of the disk. Misses: clock-dependent statuses (answers.ts).
+// Allows: a valid order whose certificate is durable on another node and has not arrived yet; a
+// delta built before one of its records was removed.
 
 import { type Effect, goesAhead, type WebResponse } from '../../core/contract/effect.ts';
 import { entryFromText } from '../../core/crdt/manifest.ts';
 import { keyText, type Record } from '../../core/crdt/record.ts';
+import type { Schema } from '../../core/crdt/schema.ts';
 import { meantBy, wantsInFull } from '../../core/gossip/vector-codec.ts';
 import type { Json } from '../../core/lib/json.ts';
-import { SCHEMA } from '../../core/modules.ts';
 import { bodyOf, headerOf, idOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { lowered } from '../check/content.ts';
@@ -22,18 +22,18 @@ import type { WorldView } from '../world/world.ts';
 const PROMISE = 'what is shown is durable';
 
 interface AtNode {
-  /** Persists that the core has emitted, and those that are durable. */
+  /** How many persists the core has emitted, and how many are durable. */
   emitted: number;
   durable: number;
-  /** Effects that wait, with how many persists have to be durable before each. */
+  /** Pending effects, each with the number of persists that must be durable first. */
   readonly waits: Map<Effect, number>;
-  /** What it last said to have seen, and how much was durable when its disk had that. */
+  /** The last vector that passed the check, and the value of `durable` at that time. */
   said: { readonly vector: object; readonly durable: number } | undefined;
-  /** What its disk had, and has no more. */
+  /** Keys of records removed from its disk. */
   readonly forgotten: Set<string>;
 }
 
-/** Stands among nodes for a disk that was exchanged: others may have the order that was on it. */
+/** A pseudo node index for a replaced disk, whose orders other nodes may still hold. */
 const FORMER_DISK = -1;
 
 export function durableBeforeVisible(): Checker {
@@ -124,6 +124,7 @@ function shows(
   const seen: Seen = {
     at,
     disk,
+    schema: world.schema,
     isFromElsewhere: (serial) => [...(certificates.get(serial) ?? [])].some((at) => at !== node),
   };
   const ahead =
@@ -133,13 +134,14 @@ function shows(
   return { promise: PROMISE, nodes: [node], story: storyOf(world, ahead.id, end) };
 }
 
-/** Where what a node shows is looked up. */
+/** The state that a node's output is checked against. */
 interface Seen {
   readonly at: AtNode;
   readonly disk: DiskView;
+  readonly schema: Schema;
   /**
-   * A certificate was durable at another node, or on a former disk of this one. An order comes from there in one page, and its
-   * certificate in the next, unless that disk was lost in between: this node cannot know it.
+   * Whether a certificate was durable on another node, or on a former disk of this one. An order
+   * can arrive one delta before its certificate, and the sender's disk can be lost in between.
    */
   readonly isFromElsewhere: (serial: string) => boolean;
 }
@@ -158,74 +160,79 @@ function saidAhead(effect: Effect, seen: Seen): Ahead | undefined {
 
 type Members = { readonly [member: string]: Json };
 
-/** Objects that an answer shows, and the status it gives them. */
+/** Checks the objects in a response, and their statuses, against the disk. */
 function answerAhead(response: WebResponse, seen: Seen): Ahead | undefined {
-  // Another node has answered, and was looked at when it did.
+  // A forwarded response was checked on the node that produced it.
   if (response.status >= 300 || response.from !== undefined) return undefined;
   const { route } = response;
-  const { disk } = seen;
   const body = bodyOf(response);
   switch (route) {
     case 'new-account':
     case 'account':
-      return behind(disk, 'account', idOf(headerOf(response, 'Location')), body['status']);
+      return behind(seen, 'account', idOf(headerOf(response, 'Location')), body['status']);
     case 'new-order':
     case 'order':
     case 'finalize':
       return orderAhead(idOf(body['finalize']), body, seen);
     case 'new-authz':
-      return behind(disk, 'authorization', idOf(headerOf(response, 'Location')), undefined);
+      return behind(seen, 'authorization', idOf(headerOf(response, 'Location')), undefined);
     case 'challenge':
-      return behind(disk, 'authorization', idOf(body['url']), undefined);
+      return behind(seen, 'authorization', idOf(body['url']), undefined);
     default:
       return undefined;
   }
 }
 
-function orderAhead(id: string, body: Members, { disk, isFromElsewhere }: Seen): Ahead | undefined {
+function orderAhead(id: string, body: Members, seen: Seen): Ahead | undefined {
+  const { disk, isFromElsewhere } = seen;
   const status = body['status'];
   const isStored = status === 'valid' || status === 'processing';
-  const ahead = behind(disk, 'order', id, isStored ? status : undefined);
+  const ahead = behind(seen, 'order', id, isStored ? status : undefined);
   const isCanceled = disk.get('order', id)?.fields['canceled'] !== undefined;
   if (status === 'canceled' && !isCanceled) return { id, what: `order ${id} as canceled` };
-  // Of one that is renewed a certificate is shown by itself.
+  // A STAR order has a star-certificate URL instead of a certificate serial.
   const isShown = status === 'valid' && body['star-certificate'] === undefined;
   if (ahead !== undefined || !isShown) return ahead;
   const serial = idOf(body['certificate']);
-  return isFromElsewhere(serial) ? undefined : behind(disk, 'certificate', serial, undefined);
+  return isFromElsewhere(serial) ? undefined : behind(seen, 'certificate', serial, undefined);
 }
 
-/** When the disk lacks the object, or has it in a status below the one shown. */
-function behind(disk: DiskView, kind: string, id: string, status: unknown): Ahead | undefined {
+/** Reports an object that the disk lacks, or holds with a lower status than the one shown. */
+function behind(
+  { disk, schema }: Seen,
+  kind: string,
+  id: string,
+  status: unknown,
+): Ahead | undefined {
   const record = disk.get(kind, id);
   if (record === undefined) return { id, what: `${kind} ${id}` };
   if (typeof status !== 'string') return undefined;
   const shown = { status };
-  if (lowered(kind, shown, record.fields) === undefined) return undefined;
+  if (lowered(schema, kind, shown, record.fields) === undefined) return undefined;
   return { id, what: `${kind} ${id} as ${status}` };
 }
 
-/** A page, or verdicts about nonces and a page, which they may go without. */
+/** A reply is either a delta, or nonce verdicts with an optional delta. */
 function tellAhead(told: Members, seen: Seen): Ahead | undefined {
-  // What was told about the log is for the checkers of the log.
+  // Paxos replies are left to the log checkers.
   if (told['votes'] !== undefined) return undefined;
   const page = told['verdicts'] === undefined ? told : told['page'];
   return page == null ? undefined : pageAhead(page, seen);
 }
 
-/** A page speaks for its records and, when it is complete, for a vector. */
+/** Checks a delta's records and, if it is the last of its sync, its vector. */
 function pageAhead(page: Json, seen: Seen): Ahead | undefined {
   if (wantsInFull(page)) return undefined;
-  const { disk, at } = seen;
+  const { disk, at, schema } = seen;
   const { records, complete } = page as Members;
   for (const entry of records as readonly Json[]) {
     const [kind, id, origin, seq, fields] = entry as [string, string, string, number, Members];
-    const held = disk.get(kind, id) ?? lostTombstone(disk, keyText({ kind, id }));
+    const held = disk.get(kind, id) ?? lostTombstone(seen, keyText({ kind, id }));
     if (held?.fields === fields) continue;
     if (held === undefined && at.forgotten.has(keyText({ kind, id }))) continue;
     if (
       held === undefined ||
-      lowered(kind, fields as Record['fields'], held.fields) !== undefined
+      lowered(schema, kind, fields as Record['fields'], held.fields) !== undefined
     ) {
       return { id, what: `${kind}/${id} at ${origin}:${seq}` };
     }
@@ -234,13 +241,13 @@ function pageAhead(page: Json, seen: Seen): Ahead | undefined {
 }
 
 /** A tombstone whose row was lost is still durable in the manifest. */
-function lostTombstone({ metadata }: DiskView, key: string): Record | undefined {
-  const text = metadata.get(`manifest/${key}`);
-  const entry = text === undefined ? undefined : entryFromText(SCHEMA, key, text);
-  return entry && SCHEMA.isTombstone(entry) ? entry : undefined;
+function lostTombstone({ disk, schema }: Seen, key: string): Record | undefined {
+  const text = disk.metadata.get(`manifest/${key}`);
+  const entry = text === undefined ? undefined : entryFromText(schema, key, text);
+  return entry && schema.isTombstone(entry) ? entry : undefined;
 }
 
-/** Mostly a node says what it said before, and its disk is what it was. */
+/** Skips the check in the common case that neither the vector nor the disk has changed. */
 function vectorAhead(json: Json | undefined, { at, disk }: Seen): Ahead | undefined {
   const vector = entriesOf(json);
   if (at.said?.vector === vector && at.said.durable === at.durable) return undefined;
@@ -251,7 +258,7 @@ function vectorAhead(json: Json | undefined, { at, disk }: Seen): Ahead | undefi
   return undefined;
 }
 
-/** What a vector says, also where it names another one; a mutant's may be no vector at all. */
+/** A vector's entries, with delta encoding resolved. A mutant may send a plain array instead. */
 function entriesOf(vector: Json | undefined): Iterable<readonly [string, number]> {
   const meant = vector === undefined ? undefined : meantBy(vector);
   return meant ?? (vector as unknown as readonly (readonly [string, number])[]);

@@ -1,10 +1,8 @@
-// Does anything come back that a node deleted, or removed for good because it expired?
-// Sees: a key of a tombstone, or a removed one, that is stored again on the same node. Cannot see: a deletion that a node
-// never took part in. Excuses: a disk that somebody exchanged; a record removed by a clock that ran
-// ahead, which is right to come back.
+// Checks that a deleted or swept record is never stored again on the same node.
+// Misses: deletions that the node never saw. Allows: replaced disks; a record swept early by a fast
+// clock, which should come back.
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
-import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { mayBeSwept } from '../check/content.ts';
 import { recordText, storyOf } from '../check/explanation.ts';
@@ -26,11 +24,11 @@ export function resurrection(): Checker {
       let finding: Finding | undefined;
       for (const { records, forget } of changes) {
         if (own.size > 0 || deleted.size > 0) {
-          const back = records.find((record) => isBack(record, own, deleted, world.nowUs));
+          const back = records.find((record) => isBack(record, own, deleted, world));
           if (back !== undefined) finding ??= cameBack(world, node, back);
         }
         for (const record of records) {
-          if (!SCHEMA.isTombstone(record)) continue;
+          if (!world.schema.isTombstone(record)) continue;
           deleted.add(keyText(record));
           own.add(keyText(record));
         }
@@ -45,11 +43,11 @@ function isBack(
   record: Record,
   gone: ReadonlySet<string>,
   deleted: ReadonlySet<string>,
-  nowUs: number,
+  world: WorldView,
 ): boolean {
   const key = keyText(record);
-  if (!gone.has(key) || SCHEMA.isTombstone(record)) return false;
-  return SCHEMA.isDeletable(record.kind) ? deleted.has(key) : mayBeSwept(record, nowUs);
+  if (!gone.has(key) || world.schema.isTombstone(record)) return false;
+  return world.schema.isDeletable(record.kind) ? deleted.has(key) : mayBeSwept(record, world);
 }
 
 function cameBack(world: WorldView, node: number, record: Record): Finding {

@@ -1,18 +1,23 @@
-// Every seeded defect, and the small rough world they are all shown in.
+// All mutants (seeded defects), and the small base configuration in which they run.
 // Invariant: names are unique sentences.
 
 import type { Options } from '../plan/options.ts';
 import { quiet } from '../plan/options.ts';
+import { CLOCK } from './clock.ts';
 import { CLUSTER } from './cluster.ts';
+import { CRL } from './crl.ts';
 import { EXCHANGE } from './exchange.ts';
 import { GUARDS } from './guards.ts';
 import { HISTORY } from './history.ts';
 import { ISSUING } from './issuing.ts';
 import { JOBS } from './jobs.ts';
+import { KV_MUTANTS } from './kv.ts';
 import { LOG } from './log.ts';
 import { MEMBERS } from './members.ts';
 import type { Mutant } from './mutant.ts';
 import { PROTOCOL } from './protocol.ts';
+import { ROLLOVER } from './rollover.ts';
+import { ROTATION } from './rotation.ts';
 import { RULES } from './rules.ts';
 import { STORAGE } from './storage.ts';
 
@@ -27,10 +32,15 @@ export const MUTANTS: readonly Mutant[] = [
   ...GUARDS,
   ...LOG,
   ...RULES,
+  ...CRL,
+  ...ROTATION,
+  ...CLOCK,
+  ...ROLLOVER,
+  ...KV_MUTANTS,
   ...JOBS,
 ];
 
-/** Forty seconds of two busy nodes: what a defect does not need is left out of its world. */
+/** Forty seconds of two busy nodes. Each mutant adds only the faults that it needs. */
 export const WORLD: Options = quiet({
   nodes: 2,
   clients: 5,

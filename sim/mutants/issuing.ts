@@ -1,12 +1,12 @@
-// Defects of the authority: probes, certificates, revocations and revocation lists.
-// Invariant and never here: see mutant.ts.
+// Mutants of the CA: validation, certificates, revocations and CRLs.
+// The rules in mutant.ts apply.
 
 import type { IssuedCertificate } from '../../core/contract/issuance.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { fromBase64, fromUtf8, toBase64, toUtf8 } from '../../core/lib/bytes.ts';
+import type { CrlEntry } from '../../core/revocation/crl-entries.ts';
 import { originOf } from '../check/explanation.ts';
-import type { Build } from '../world/environment.ts';
-import type { Machine } from '../world/machine.ts';
+import type { Build, Machine } from '../world/machine.ts';
 import {
   type Damage,
   everyNth,
@@ -171,7 +171,7 @@ export const ISSUING: readonly Mutant[] = [
   },
 ];
 
-/** The same certificate, valid at other times, as it itself says too. */
+/** The same certificate with another validity period, in both its metadata and its encoding. */
 function withPeriod(
   certificate: IssuedCertificate,
   period: Partial<Pick<IssuedCertificate, 'notBeforeMs' | 'notAfterMs'>>,
@@ -197,7 +197,7 @@ function issuesOtherwise(
   }));
 }
 
-/** For damage that depends on the machine that issues. */
+/** For defects that depend on the issuing machine. */
 function ownMachines(
   damage: (sound: Build, machines: ReadonlyMap<number, Machine>) => Build,
 ): Damage {
@@ -248,17 +248,19 @@ function listsShort(sound: Parameters<Damage>[0]): ReturnType<Damage> {
       if (!isWatched) {
         isWatched = true;
         const build = env.buildCrl.bind(env);
-        env.buildCrl = (node, order) => shortened(build(node, order), machines[node]!);
+        env.buildCrl = (node, order) => ({
+          der: shortened(build(node, order).der, machines[node]!),
+        });
       }
       return sound.createNode(machine, env);
     },
   };
 }
 
-/** The list without the certificate that was revoked last. */
+/** The CRL without the most recently revoked certificate. */
 function shortened(der: Uint8Array, { disk }: Machine): Uint8Array {
-  const list = JSON.parse(fromUtf8(der)!) as { readonly revoked: readonly string[] };
-  const momentOf = (serial: string): string => {
+  const list = JSON.parse(fromUtf8(der)!) as { readonly revoked: readonly CrlEntry[] };
+  const momentOf = ({ serial }: CrlEntry): string => {
     return String(membersOf(disk.get('certificate', serial)?.fields['revocation'])?.['at']);
   };
   const [newest] = [...list.revoked].sort((a, b) => (momentOf(a) < momentOf(b) ? 1 : -1));

@@ -1,12 +1,12 @@
-// Defects of membership: who is listened to, who is taken back, when a new node serves, and under
-// which names events are numbered.
-// Invariant and never here: see mutant.ts.
+// Mutants of membership: which peers are accepted or readmitted, when a new node starts serving,
+// and which origin numbers its events.
+// The rules in mutant.ts apply.
 
 import { Bootstrap } from '../../core/gossip/bootstrap.ts';
 import { Membership } from '../../core/gossip/membership.ts';
+import { Rotation } from '../../core/host/rotation.ts';
 import type { Environment } from '../world/environment.ts';
 import type { Machine } from '../world/machine.ts';
-import { Rotation } from '../world/rotation.ts';
 import { AS_IT_IS, type Damage, type Mutant, onEffect, type Patch, patch } from './mutant.ts';
 
 export const MEMBERS: readonly Mutant[] = [
@@ -77,13 +77,7 @@ export const MEMBERS: readonly Mutant[] = [
     seeds: 8,
     options: { nodes: 4, rotationsPerHour: 240, restoresPerHour: 240, livenessSecs: 900 },
     build: AS_IT_IS,
-    patches: [
-      patch(Rotation, 'run', (real) => {
-        return function (this: Rotation, answer, afterMs) {
-          if (afterMs === undefined) real.call(this, answer);
-        };
-      }),
-    ],
+    patches: [patch(Rotation, 'renew', () => () => {})],
   },
   {
     name: 'all nodes number revocation lists alike',
@@ -120,7 +114,7 @@ function servesEarly(): readonly Patch[] {
   ];
 }
 
-/** Everything that a process draws at its start is drawn as by the first process of its id. */
+/** A clone starts with the same origin and random draws as the first process of its source. */
 function sharesNames(sound: Parameters<Damage>[0]): ReturnType<Damage> {
   return {
     ...sound,

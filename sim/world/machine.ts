@@ -2,21 +2,22 @@
 // crash between events or at any boundary of the executor (core/runtime/executor.ts).
 // Invariant: only the disk and the vote file survive a process.
 
+import type { IssueAnswer, IssueRequest } from '../../core/contract/issuance.ts';
 import type { Policy } from '../../core/contract/policy.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { Node } from '../../core/node.ts';
 import type { Boundary } from '../../core/runtime/executor.ts';
 import type { NodeClock } from '../lib/clock.ts';
 import type { CrashDecision } from '../plan/plan.ts';
-import { peersOf } from './build.ts';
 import { Disk } from './disk.ts';
-import type { Environment } from './environment.ts';
+import type { Environment, SimNode } from './environment.ts';
 import { VoteFile } from './log-key.ts';
 import { type Message, refusalOf } from './message.ts';
 import { keysAtStart, type NodeKeys } from './node-keys.ts';
 import type { CrashPoint, DiskExchange } from './observation.ts';
+import { peersOf } from './peer-urls.ts';
+import { withRollover } from './rollover.ts';
 import { type Platform, Process } from './shell.ts';
 import { DISK_FAILURE } from './storage.ts';
 import type { NodeView } from './world.ts';
@@ -28,34 +29,49 @@ type Death =
   | { readonly kind: 'crash'; readonly point: CrashPoint }
   | { readonly kind: 'stop'; readonly reason: string };
 
+/** The parts that a mutant may replace. */
+export interface Build {
+  /** Creates a node from the contents of the machine's disk. */
+  createNode(machine: Machine, env: Environment): SimNode;
+  issue(request: IssueRequest, node: number): IssueAnswer;
+}
+
 export class Machine implements NodeView, Platform {
   readonly index: number;
   readonly clock: NodeClock;
   /** The node ID that its process runs under. */
   id: string;
   policy: Policy;
-  disk: Disk = new Disk();
+  disk: Disk;
   readonly voteFile: VoteFile = new VoteFile();
   /** The KEM keys of the running process, or of the last one. */
   keys!: NodeKeys;
   /** How many processes have started. */
   boot = 0;
   /** The running node, for its gauges. */
-  node: Node | undefined;
+  node: SimNode | undefined;
   /** Multiplies the duration of commits and reads. */
   slowdown = 1;
   /** The next commit fails. */
   diskFails = false;
   /** The machine has joined the cluster and has not been retired. */
   mayRun = true;
-  readonly #env: Environment;
+  /** Another machine has been started with a copy of its disk. */
+  wasCloned = false;
+  readonly #env: Environment & { readonly build: Build };
   #running: Process | undefined;
   #armed: ArmedCrash | undefined;
   #boundariesLeft = 0;
 
-  constructor(env: Environment, index: number, clock: NodeClock, policy: Policy) {
+  constructor(
+    env: Environment & { readonly build: Build },
+    index: number,
+    clock: NodeClock,
+    policy: Policy,
+  ) {
     this.#env = env;
     this.index = index;
+    this.disk = new Disk(env.schema);
     this.clock = clock;
     this.policy = policy;
     this.id = env.nodeName(index);
@@ -86,6 +102,7 @@ export class Machine implements NodeView, Platform {
     const { id, disk, index } = this;
     this.keys = keysAtStart(disk, this.keys);
     this.#env.observe({ kind: 'start', atUs: this.#env.queue.nowUs, node: index, boot, id, disk });
+    this.policy = withRollover(this.policy, this.#env.options, this.now().wallMs);
     this.node = this.#env.build.createNode(this, this.#env);
     this.#running = new Process(this.#env, this, this.node);
     this.#running.host.submit({ kind: 'boot' });
@@ -122,13 +139,26 @@ export class Machine implements NodeView, Platform {
     this.#env.observe({ kind: 'disk', atUs, node: this.index, how, disk, ofUs });
   }
 
-  reload(policy: Policy): void {
+  reload(given: Policy): void {
+    const policy = withRollover(given, this.#env.options, this.now().wallMs);
     this.policy = policy;
     const peers = peersOf(this.index, this.#env, true);
     const running = this.#running;
     running?.whenAwake(() => {
       running.host.submit({ kind: 'configure', policy: this.voteFile.read(policy), peers });
     });
+  }
+
+  /** The operator follows the advice in the log, and restarts the node once its copy is gone. */
+  reportedClone(): void {
+    const env = this.#env;
+    const ids = Array.from({ length: env.options.nodes }, (_, index) => env.idOf(index));
+    if (this.wasCloned && ids.filter((id) => id === this.id).length === 1) this.crash();
+  }
+
+  checkRollover(): void {
+    const policy = withRollover(this.policy, this.#env.options, this.now().wallMs);
+    if (policy.cas[0].id !== this.policy.cas[0].id) this.reload(policy);
   }
 
   receive(message: Message): void {
