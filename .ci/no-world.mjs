@@ -14,6 +14,10 @@ const NONE = [
     ],
   },
   {
+    why: 'Expiring certificates and CAs, which the server looks up: the tests in server/jobs.',
+    of: ['core/notifications/due.ts isNewlyExpiring caWarningDays'],
+  },
+  {
     why: 'A key that cannot be generated, or a copy of a node that keeps rotating: server/node/rotation.test.ts.',
     of: ['core/host/rotation.ts renew #replaceKey #renewed'],
   },
