@@ -5,7 +5,7 @@ import { parseDatabaseUrl } from '../io/config/index.ts';
 import { roomOf, watchDisk } from './host/disk.ts';
 import { noticeTasks } from './jobs/notifications.ts';
 import { recallTask } from './jobs/recalls.ts';
-import { watchDuty } from './jobs/singleton.ts';
+import { runSingletonJobs } from './jobs/singleton.ts';
 import { watchAuthorities } from './node/ca-watch.ts';
 import type { ServerNode } from './serve-node.ts';
 
@@ -24,7 +24,7 @@ export class BackgroundTasks {
     const notices = noticeTasks({ config: () => live.current, authorities, reader, log, room });
     this.#node = node;
     this.#sqlitePath = path;
-    this.#stopJobs = watchDuty(node.engine.operator, [recallTask(reader), ...notices], log);
+    this.#stopJobs = runSingletonJobs(node.engine.operator, [recallTask(reader), ...notices], log);
   }
 
   /** Starts the tasks that need a running node. */

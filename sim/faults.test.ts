@@ -22,7 +22,7 @@ function see(faults: readonly Fault[], options: Options = OPTIONS): readonly Obs
     checkers: [],
     traceSink: (observation) => seen.push(observation),
   });
-  assert.is(result.verdict, 'pass', result.failure ?? result.violations[0]?.story[0] ?? '');
+  assert.is(result.verdict, 'pass', result.failure ?? result.violations[0]?.explanation[0] ?? '');
   return seen;
 }
 

@@ -19,7 +19,7 @@ import { reloaded } from './world/profiles.ts';
 import { withoutLimits } from './world/rules.ts';
 
 /** If a crash's boundary is not reached within this time, the crash happens between events. */
-const BOUNDARY_PATIENCE_US = 2_000_000;
+const BOUNDARY_TIMEOUT_US = 2_000_000;
 
 export class Faults {
   readonly #world: Simulation;
@@ -169,7 +169,7 @@ export class Faults {
     if (!machine.isUp) return;
     const { boot } = machine;
     machine.armCrash({ boundary, unsynced, downUs });
-    this.#world.schedule(this.#world.nowUs + BOUNDARY_PATIENCE_US, () => {
+    this.#world.schedule(this.#world.nowUs + BOUNDARY_TIMEOUT_US, () => {
       const isDue = this.#world.phase === 'safety' && machine.boot === boot && machine.isUp;
       if (isDue) machine.crash();
     });

@@ -10,7 +10,7 @@ import type { Input } from '../core/modules.ts';
 import { Node } from '../core/node.ts';
 
 /** One recorded step. `end` is undefined if the process died in it or the file is truncated. */
-export interface CapsuleStep {
+export interface RecordedStep {
   readonly now: Now;
   readonly input: Input;
   readonly keyed: readonly Uint8Array[];
@@ -20,24 +20,26 @@ export interface CapsuleStep {
     | undefined;
 }
 
-export interface CapsuleReplay {
+export interface RecordingReplay {
   readonly steps: number;
   readonly effects: number;
   /** Where the replay first differed from the recording. */
-  readonly divergence: { readonly step: number; readonly story: readonly string[] } | undefined;
+  readonly divergence:
+    | { readonly step: number; readonly explanation: readonly string[] }
+    | undefined;
 }
 
 /** Thrown by a keyed primitive when the recording has no result left for it. */
 class Unrecorded extends Error {}
 
 /** Replays the steps in order, and calls `seen` with each step and its effects. */
-export function replayCapsule(
+export function replayRecording(
   making: Omit<NodeOptions, 'primitives'>,
-  steps: Iterable<CapsuleStep>,
+  steps: Iterable<RecordedStep>,
   primitives: Primitives,
   digest: (effects: readonly Effect[]) => string,
-  seen: (step: CapsuleStep, effects: readonly Effect[]) => void,
-): CapsuleReplay {
+  seen: (step: RecordedStep, effects: readonly Effect[]) => void,
+): RecordingReplay {
   let keyed: readonly Uint8Array[] = [];
   let used = 0;
   const next = (): Uint8Array => {
@@ -62,8 +64,9 @@ export function replayCapsule(
       effects += outcome.length;
       seen(step, outcome);
     }
-    const story = differences(step, outcome, digest, used);
-    if (story.length > 0) return { steps: count, effects, divergence: { step: count, story } };
+    const explanation = differences(step, outcome, digest, used);
+    if (explanation.length > 0)
+      return { steps: count, effects, divergence: { step: count, explanation } };
     count++;
     if (typeof outcome === 'string') break;
   }
@@ -80,24 +83,25 @@ function attempt(act: () => readonly Effect[]): readonly Effect[] | string {
 
 /** Describes how a replayed step differs from its recording. Empty if they match. */
 function differences(
-  { end, keyed, input }: CapsuleStep,
+  { end, keyed, input }: RecordedStep,
   outcome: readonly Effect[] | string,
   digest: (effects: readonly Effect[]) => string,
   used: number,
 ): readonly string[] {
   if (end === undefined) return [];
-  const story: string[] = [];
+  const explanation: string[] = [];
   if (typeof outcome === 'string') {
-    if (end.kind !== 'threw') story.push(`the replay threw: ${outcome}`);
-    else if (end.reason !== outcome) story.push(`recorded: ${end.reason}`, `replayed: ${outcome}`);
+    if (end.kind !== 'threw') explanation.push(`the replay threw: ${outcome}`);
+    else if (end.reason !== outcome)
+      explanation.push(`recorded: ${end.reason}`, `replayed: ${outcome}`);
   } else if (end.kind === 'threw') {
-    story.push(`the recorded node threw: ${end.reason}; the replay did not`);
+    explanation.push(`the recorded node threw: ${end.reason}; the replay did not`);
   } else if (digest(outcome) !== end.digest) {
     const kinds = outcome.map(({ kind }) => kind).join(' ');
-    story.push(`recorded: ${end.effects} effects, digest ${end.digest}`);
-    story.push(`replayed: ${outcome.length} effects, digest ${digest(outcome)}: ${kinds}`);
+    explanation.push(`recorded: ${end.effects} effects, digest ${end.digest}`);
+    explanation.push(`replayed: ${outcome.length} effects, digest ${digest(outcome)}: ${kinds}`);
   } else if (used !== keyed.length) {
-    story.push(`keyed functions were called ${used} times, recorded ${keyed.length}`);
+    explanation.push(`keyed functions were called ${used} times, recorded ${keyed.length}`);
   }
-  return story.length === 0 ? story : [`input: ${input.kind}`, ...story];
+  return explanation.length === 0 ? explanation : [`input: ${input.kind}`, ...explanation];
 }

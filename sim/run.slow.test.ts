@@ -15,7 +15,7 @@ import { run, type Setup } from './run.ts';
 import { firstClients, planFlows } from './testing/first-client.ts';
 import type { Changes, CrashPoint, Observation } from './world/observation.ts';
 
-const CAST: Setup = { actors: [firstClients], checkers: [] };
+const SETUP: Setup = { actors: [firstClients], checkers: [] };
 /** Everything that stops and starts processes, and nothing else. */
 const ROUGH = quiet({
   nodes: 3,
@@ -37,14 +37,14 @@ function planFor(seed: number, options = ROUGH): Plan {
 }
 
 function watch(seed: number, see: (observation: Observation) => void): Result {
-  return run(planFor(seed), { ...CAST, traceSink: see });
+  return run(planFor(seed), { ...SETUP, traceSink: see });
 }
 
 test('the same seed gives the same trace, another one another', () => {
   const plan = defaultPlan(7, { safetySecs: 60 });
-  const first = run(plan, CAST);
-  assert.equal(run(plan, CAST), first);
-  assert.is.not(run(defaultPlan(8, { safetySecs: 60 }), CAST).traceHash, first.traceHash);
+  const first = run(plan, SETUP);
+  assert.equal(run(plan, SETUP), first);
+  assert.is.not(run(defaultPlan(8, { safetySecs: 60 }), SETUP).traceHash, first.traceHash);
 });
 
 test('who looks on changes nothing', () => {
@@ -58,7 +58,7 @@ test('who looks on changes nothing', () => {
     atEnd: () => [],
   });
   const plan = planFor(3);
-  assert.is(run(plan, { ...CAST, checkers: [curious] }).traceHash, run(plan, CAST).traceHash);
+  assert.is(run(plan, { ...SETUP, checkers: [curious] }).traceHash, run(plan, SETUP).traceHash);
 });
 
 test('what is set for the end of the safety phase or later never happens', () => {
@@ -67,18 +67,18 @@ test('what is set for the end of the safety phase or later never happens', () =>
     return { kind: 'client', atUs, client: 0, operation: 'certificate', with: {} };
   });
   const more = { ...plan, decisions: [...plan.decisions, ...late] };
-  assert.is(run(more, CAST).traceHash, run(plan, CAST).traceHash);
+  assert.is(run(more, SETUP).traceHash, run(plan, SETUP).traceHash);
 });
 
 test('a broken promise is a safety violation, with who, when and how', () => {
-  const finding: Finding = { promise: 'nothing happens', nodes: [1], story: ['it happened'] };
+  const finding: Finding = { promise: 'nothing happens', nodes: [1], explanation: ['it happened'] };
   const strict = (): Checker => ({
     name: 'strict',
     watches: ['reply'],
     observe: (seen) => (seen.kind === 'reply' && seen.call === 3 ? finding : undefined),
     atEnd: () => [],
   });
-  const { verdict, violations } = run(planFor(3), { ...CAST, checkers: [strict] });
+  const { verdict, violations } = run(planFor(3), { ...SETUP, checkers: [strict] });
   assert.is(verdict, 'safety');
   assert.is(violations.length, 1);
   assert.is(violations[0]!.checker, 'strict');
@@ -94,15 +94,15 @@ test('what never settles is a liveness violation, at the bound', () => {
     atEnd: () => [],
   });
   const plan = planFor(3, { ...ROUGH, safetySecs: 10, livenessSecs: 20 });
-  const result = run(plan, { ...CAST, checkers: [restless] });
+  const result = run(plan, { ...SETUP, checkers: [restless] });
   assert.is(result.verdict, 'liveness');
   assert.is(result.virtualUs, 30_000_000);
-  assert.match(result.violations[0]!.story[0]!, /never content/);
+  assert.match(result.violations[0]!.explanation[0]!, /never content/);
 });
 
 test('a node that throws is a crash, and the run ends there', () => {
   const result = run(planFor(3), {
-    ...CAST,
+    ...SETUP,
     build: (sound) => ({
       ...sound,
       issue: () => {
@@ -162,7 +162,7 @@ test('a build that does not wait for the disk shows what it then loses', () => {
   });
   const undo = patch(CommitLog, 'isClean', () => () => true)();
   try {
-    run(planFor(1), { ...CAST, traceSink: order });
+    run(planFor(1), { ...SETUP, traceSink: order });
   } finally {
     undo();
   }
@@ -192,7 +192,7 @@ test('a quiet world has no faults, and all its clients get their certificates', 
   const plan = planFor(1, quiet({ nodes: 3, safetySecs: 120 }));
   const notes: string[] = [];
   const result = run(plan, {
-    ...CAST,
+    ...SETUP,
     traceSink: (seen) => {
       if (seen.kind === 'note') notes.push(seen.text);
     },

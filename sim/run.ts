@@ -4,7 +4,7 @@
 
 import { assert } from '../core/lib/assert.ts';
 import type { CheckerFactory, Violation } from './check/checker.ts';
-import { canGrow, keepersOf } from './check/log-state.ts';
+import { canGrow, logReplicasOf } from './check/log-state.ts';
 import type { Result, Verdict } from './check/verdict.ts';
 import { Faults } from './faults.ts';
 import { SECOND } from './lib/clock.ts';
@@ -122,7 +122,7 @@ function settle(
       recorder.report(`liveness: ${who}`, {
         promise: 'once all faults are over, everything settles',
         nodes: [],
-        story: [`after ${world.options.livenessSecs} s without faults: ${reason}`],
+        explanation: [`after ${world.options.livenessSecs} s without faults: ${reason}`],
       });
     }
     return;
@@ -155,7 +155,7 @@ function* unsettled(
 
 /** Excuses orders that wait on an issuance log stalled because voters lost too much state. */
 function isForLog(world: Simulation, reason: string): boolean {
-  return reason.includes('finalize') && keepersOf(world).length > 0 && !canGrow(world);
+  return reason.includes('finalize') && logReplicasOf(world).length > 0 && !canGrow(world);
 }
 
 function conclude(world: Simulation, recorder: Recorder): void {

@@ -13,13 +13,13 @@ import { MS, NodeClock, SECOND } from './lib/clock.ts';
 import type { SimCrypto } from './lib/crypto.ts';
 import { Draws, stream } from './lib/prng.ts';
 import { Queue, type Timer } from './lib/queue.ts';
-import { isJoiner, isLiar } from './plan/members.ts';
+import { isByzantine, isJoiner } from './plan/members.ts';
 import type { Options } from './plan/options.ts';
 import { CLIENTS, clientEndpoint } from './plan/plan.ts';
 import type { Recorder } from './trace/recorder.ts';
 import { fillArchive } from './world/archive.ts';
 import { BASE_URL, policyOf } from './world/build.ts';
-import { Liars } from './world/byzantine.ts';
+import { ByzantineNodes } from './world/byzantine.ts';
 import type { Environment } from './world/environment.ts';
 import type { Build } from './world/machine.ts';
 import { Machine } from './world/machine.ts';
@@ -46,7 +46,7 @@ export class Simulation implements World, Environment {
   readonly draws: Draws;
   readonly queue: Queue = new Queue();
   readonly network: Network;
-  readonly liars: Liars;
+  readonly liars: ByzantineNodes;
   readonly build: Build;
   readonly modules: Environment['modules'];
   readonly schema: Schema;
@@ -85,7 +85,7 @@ export class Simulation implements World, Environment {
     this.build = parts.build;
     this.modules = parts.modules;
     this.schema = parts.modules?.schema ?? SCHEMA;
-    this.liars = new Liars(options, this.draws, (name, node) => this.mark(name, node));
+    this.liars = new ByzantineNodes(options, this.draws, (name, node) => this.mark(name, node));
     this.network = new Network(this);
     this.nodes = Array.from({ length: options.nodes }, (_, index) => {
       return new Machine(this, index, this.#clockOf(index), policyOf(index, options));
@@ -99,7 +99,7 @@ export class Simulation implements World, Environment {
 
   get cluster(): readonly Machine[] {
     return this.nodes.filter(({ index, mayRun }) => {
-      return mayRun && !isLiar(index, this.options) && !this.#retired.has(index);
+      return mayRun && !isByzantine(index, this.options) && !this.#retired.has(index);
     });
   }
 

@@ -33,7 +33,7 @@ const START_LIMIT_MS = 60_000;
 const CALM_MS = 500;
 const MAX_SHOWN = 20;
 /** For one fault and its examination. A test that hangs prints the end of the nodes' logs. */
-const PATIENCE_MS = 240_000;
+const TIMEOUT_MS = 240_000;
 
 const options = readOptions();
 const { seed, flows, clients: clientCount, seconds } = options;
@@ -107,7 +107,7 @@ const patience = setTimeout(() => {
   say('the test hangs');
   showLogs();
   process.exit(1);
-}, PATIENCE_MS);
+}, TIMEOUT_MS);
 
 const backups = join(directory, 'backups');
 mkdirSync(backups);

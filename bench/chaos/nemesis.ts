@@ -24,7 +24,7 @@ const FAULTS: readonly Fault[] = [
   { name: 'restart', weight: 25, tolerance: 'none', strike: (nemesis) => nemesis.restart() },
   { name: 'kill', weight: 30, tolerance: 'stale reads', strike: (nemesis) => nemesis.kill([]) },
   { name: 'kill all', weight: 5, strike: (nemesis) => nemesis.killAll() },
-  { name: 'standstill', weight: 15, strike: (nemesis) => nemesis.standStill() },
+  { name: 'standstill', weight: 15, strike: (nemesis) => nemesis.reportStall() },
   { name: 'one-way cut', weight: 15, strike: (nemesis) => nemesis.cutOneWay() },
   { name: 'isolation', weight: 15, strike: (nemesis) => nemesis.isolate() },
   { name: 'wrong clock', weight: 10, strike: (nemesis) => nemesis.wrongClock() },
@@ -101,7 +101,7 @@ export class Nemesis {
     return `for ${downMs} ms`;
   }
 
-  async standStill(): Promise<string> {
+  async reportStall(): Promise<string> {
     const node = this.#pick();
     const forMs = this.#prng.between(DOWN_MS.low, DOWN_MS.high);
     this.#cluster.nodes[node]!.pause();

@@ -18,7 +18,7 @@ interface EmailChallenge {
   readonly from: string;
 }
 
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 const [
   directoryUrl = '',
   address = '',
@@ -83,7 +83,7 @@ const csr = execFileSync('openssl', [...request, ...names], {
 writeFileSync(chainFile, await client.getCertificate(await client.finalizeOrder(order, csr)));
 
 async function arrived(): Promise<string> {
-  const endMs = performance.now() + PATIENCE_MS;
+  const endMs = performance.now() + TIMEOUT_MS;
   while (!existsSync(mailbox)) {
     if (performance.now() > endMs) throw new Error('no mail has come');
     await sleep(50);

@@ -56,7 +56,7 @@ const RETRY_MS = 20;
 /** About a minute, by the pauses alone: longer than any test lets a server be away. */
 const MAX_TRIES = 3_000;
 /** What clients in the field wait for an answer (certbot: 45 s). A disk may stall for seconds. */
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 /** In a row and without a lost connection between them: a server that goes on like this is broken. */
 const MAX_BAD_NONCES = 5;
 const UNHINDERED: Traffic = { enter: async () => {}, leave: () => {}, accepted: () => {} };
@@ -74,7 +74,7 @@ export class Session {
     const origin = originOf(directoryUrl);
     this.#connection = new Connection(
       connectTo === undefined ? origin : originOf(connectTo),
-      PATIENCE_MS,
+      TIMEOUT_MS,
     );
     this.#origin = origin.text;
     this.#directoryUrl = directoryUrl;

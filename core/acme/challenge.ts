@@ -49,7 +49,7 @@ export function respondToChallenge(call: Call): Outcome {
     body: challengeBody(policy, current, type),
     location: `${policy.baseUrl}/acme/chall/${authorization.id}/${type}`,
     links: [{ url: authorizationUrl(policy, authorization.id), rel: 'up' }],
-    ...(isUnderWay(current, type) && { retryAfterSecs: retryAfterSecs(current) }),
+    ...(isInProgress(current, type) && { retryAfterSecs: retryAfterSecs(current) }),
   });
 }
 
@@ -64,7 +64,7 @@ export function concludeValidation(
   const { policy } = tx;
   const { type } = attempt;
   const authorization = tx.get('authorization', id);
-  if (authorization === undefined || !isUnderWay(authorization, type)) return;
+  if (authorization === undefined || !isInProgress(authorization, type)) return;
   if (!holdsLease(tx, authorization)) {
     tx.mark('a result came after its lease');
     return;
@@ -144,7 +144,7 @@ function start(call: Call, authorization: Draft, account: Draft, type: OfferedTy
   const { tx, policy, signed } = call;
   const status = authorizationStatus(authorization, tx.now.wallMs);
   const isAsked = challengeStatus(authorization, type) !== 'pending';
-  if (isAsked && isUnderWay(authorization, type) && isLeasedElsewhere(tx, authorization)) {
+  if (isAsked && isInProgress(authorization, type) && isLeasedElsewhere(tx, authorization)) {
     tx.mark('a lease was refused to a retry');
   }
   const isPersistent = type === 'dns-persist-01';
@@ -182,7 +182,7 @@ function start(call: Call, authorization: Draft, account: Draft, type: OfferedTy
 }
 
 /** Checks the type's own status, because two nodes may have started different challenges. */
-function isUnderWay(authorization: Draft, type: OfferedType): boolean {
+function isInProgress(authorization: Draft, type: OfferedType): boolean {
   if (type === 'email-reply-00') return isMailing(authorization);
   const isOpen = activeChallenge(authorization) !== undefined;
   return isOpen && challengeStatus(authorization, type) === 'processing';

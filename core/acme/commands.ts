@@ -8,7 +8,7 @@ import { accountStatus } from '../object/records.ts';
 import type { Refusal } from '../runtime/result.ts';
 import { done, peersUnreachable, refusal } from '../runtime/result.ts';
 import { deactivate } from './account.ts';
-import { createKey, withdrawKey } from './external-account.ts';
+import { createKey, revokeKey } from './external-account.ts';
 
 /** The actor that is logged for commands from the local host. */
 export const LOCAL = 'local operator';
@@ -83,7 +83,7 @@ export function revokeEabKey(
       'check the key ID with: akamu eab list',
     );
   }
-  const withdrawal = withdrawKey(tx, kid, by);
+  const withdrawal = revokeKey(tx, kid, by);
   if (withdrawal === undefined) {
     return unknown(tx, 'EAB key not found', 'check the key ID with: akamu eab list');
   }

@@ -49,9 +49,9 @@ export function revocationList(call: Call): Outcome {
     throw problem('serverInternal', 'the CRL is not ready yet', { status: 503 });
   }
   // One build at a time: starting another would discard the CRL that earlier requests wait for.
-  const isUnderWay = list !== undefined && list.der === undefined;
-  if (!isGood && !isUnderWay) order(tx, ca, lists);
-  if (isGood || !isUnderWay) waiting.number = lists.current(ca.id)!.number;
+  const isInProgress = list !== undefined && list.der === undefined;
+  if (!isGood && !isInProgress) order(tx, ca, lists);
+  if (isGood || !isInProgress) waiting.number = lists.current(ca.id)!.number;
   return waitFor('crl', ca.id, LIMITS.finalizeWaitMs);
 }
 

@@ -107,7 +107,7 @@ export function createKey(
 }
 
 /** The result of revoking a key. */
-export interface Withdrawal {
+export interface KeyRevocation {
   /** The account that had used the key. It is not affected. */
   readonly usedBy: Json;
   /** False if the key was already revoked. */
@@ -118,7 +118,7 @@ export interface Withdrawal {
  * Revokes a key permanently; undefined if it is neither stored nor configured. `by` is the actor
  * for the audit log.
  */
-export function withdrawKey(tx: Transaction, kid: string, by: string): Withdrawal | undefined {
+export function revokeKey(tx: Transaction, kid: string, by: string): KeyRevocation | undefined {
   const id = externalKeyId(tx.primitives, kid);
   const record = tx.get('eab', id);
   if (record === undefined && !tx.policy.eabKeys.has(kid)) return undefined;
@@ -133,16 +133,16 @@ export function withdrawKey(tx: Transaction, kid: string, by: string): Withdrawa
 /** Records the keys that this node's config file lists, a page at a time. Returns the next page. */
 export function publishKeys(
   tx: Transaction,
-  chore: Page,
+  cursor: Page,
 ): (Page & { readonly job?: string }) | undefined {
   if (tx.isSingleNode) return undefined;
   const { eabKeys } = tx.policy;
-  const kids = [...eabKeys.keys()].filter((kid) => kid > chore.afterId).sort();
+  const kids = [...eabKeys.keys()].filter((kid) => kid > cursor.afterId).sort();
   const page = kids.slice(0, LIMITS.selectionPage);
   tx.need(page.map((kid) => ({ kind: 'eab', id: externalKeyId(tx.primitives, kid) })));
   for (const kid of page) publish(tx, kid, eabKeys.get(kid)!);
-  if (kids.length > page.length) return { ...chore, afterId: page.at(-1)! };
-  return { ...chore, job: 'disable-eab-keys', afterId: '' };
+  if (kids.length > page.length) return { ...cursor, afterId: page.at(-1)! };
+  return { ...cursor, job: 'disable-eab-keys', afterId: '' };
 }
 
 /** Disables a key that this node's config file used to list and no longer does. */

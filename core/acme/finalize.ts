@@ -36,7 +36,7 @@ import { methodsOf } from './caa.ts';
 import { compromiseOf } from './compromise.ts';
 import type { Denial } from './gate.ts';
 import { denialOf, loadForGate, problemFor, requestCertificate } from './issue.ts';
-import { awaitEntry, isForKeepers, type ProvenOrder } from './logged-order.ts';
+import { awaitEntry, needsAbsentLog, type ProvenOrder } from './logged-order.ts';
 import { orderAnswer, ownOrder } from './order.ts';
 import { requireLasting } from './persistent-record.ts';
 import type { Call } from './request.ts';
@@ -75,7 +75,7 @@ export function finalizeOrder({ tx, policy, signed, ids }: Call): Outcome {
 /** Continues an order that is processing, after a restart or a takeover. A denial makes it invalid. */
 export function resumeIssuance(tx: Transaction, order: Draft): void {
   const { policy } = tx;
-  if (leaveToKeepers(tx, policy, order)) return;
+  if (leaveToLogNodes(tx, policy, order)) return;
   const denial = requestCertificate(tx, policy, order);
   if (denial !== undefined) fail(tx, order, denial);
 }
@@ -112,7 +112,7 @@ export function concludeIssuance(
     tx.mark('a result came after its lease');
     return;
   }
-  if (leaveToKeepers(tx, policy, order)) return;
+  if (leaveToLogNodes(tx, policy, order)) return;
   // Use the CSR's timestamp, so that a merge keeps the certificate that matches the winning CSR.
   const { at } = order.fields['csr'] as First;
   // The policy may have changed, or the key been reported, during the CAA lookup.
@@ -166,8 +166,8 @@ function fail(tx: Transaction, { id, fields }: Draft, result: Denial): void {
 }
 
 /** Releases an order that needs the issuance log if this node has none. Returns whether it did. */
-function leaveToKeepers(tx: Transaction, policy: Policy, order: Draft): boolean {
-  if (!isForKeepers(tx, policy, order)) return false;
+function leaveToLogNodes(tx: Transaction, policy: Policy, order: Draft): boolean {
+  if (!needsAbsentLog(tx, policy, order)) return false;
   release(tx, tx.get('order', order.id)!);
   tx.mark('an order was left to nodes that keep the log');
   return true;
@@ -193,7 +193,7 @@ function decide(tx: Transaction, policy: Policy, order: Draft, request: JsonObje
     ...claimed(tx, order, at),
   });
   const decided = tx.get('order', order.id)!;
-  if (leaveToKeepers(tx, policy, decided)) return;
+  if (leaveToLogNodes(tx, policy, decided)) return;
   const denial = requestCertificate(tx, policy, decided);
   if (denial !== undefined) throw problemFor(denial);
 }
@@ -206,7 +206,7 @@ function notReady(status: string): Error {
   ]).get(status);
   const detail = why === undefined ? `the order is ${status}` : `the order is ${status}: ${why}`;
   // Its creator may have reported it as ready and crashed before replicating that.
-  return problem('orderNotReady', detail, { isForMaker: status === 'pending' });
+  return problem('orderNotReady', detail, { isForCreator: status === 'pending' });
 }
 
 /** §7.4: the CSR has exactly the order's names, and no account key. Returns what the order stores. */

@@ -26,7 +26,7 @@ export interface ProvenOrder {
  * Whether an order needs the issuance log while this node has no replica of it. Such an order waits
  * for a node that has one, until it expires.
  */
-export function isForKeepers({ now }: Transaction, policy: Policy, order: Draft): boolean {
+export function needsAbsentLog({ now }: Transaction, policy: Policy, order: Draft): boolean {
   const made = orderSpec(order);
   // If the log was never enabled, an ordinary CA may have the same id.
   const isOfLog = caOf(made) === LOG_CA && !caById(policy, LOG_CA)?.chainPem;
@@ -41,17 +41,17 @@ export function noteEntry(node: Context, { id, fields }: Pick<Record, 'id' | 'fi
 
 /** Queues the entry of an order that this node is issuing. Returns an error detail on failure. */
 export function awaitEntry(tx: Transaction, order: Draft, entry: string): string | undefined {
-  const keeper = logOf(tx.node);
-  if (keeper === undefined) return 'the issuance log is disabled';
+  const logReplica = logOf(tx.node);
+  if (logReplica === undefined) return 'the issuance log is disabled';
   // Use the CSR's timestamp, so that a merge keeps the entry that matches the winning CSR.
   const { at } = order.fields['csr'] as First;
   const name = orderName(order.id, at);
-  const { kind, id } = placeKey(keeper.log.policy.id, name);
+  const { kind, id } = placeKey(logReplica.log.policy.id, name);
   const found = tx.get(kind, id);
   if ((order.fields['entry'] as First | undefined)?.at !== at) {
     tx.put('order', order.id, { entry: first(at, { entry }) });
   }
-  keeper.log.awaitOrder(name, found && placeOf(found), tx.now.monoMs);
+  logReplica.log.awaitOrder(name, found && placeOf(found), tx.now.monoMs);
   return undefined;
 }
 
@@ -65,9 +65,9 @@ export function takeProvenOrders(
   { signatures }: SignedLog,
   use: (orders: readonly ProvenOrder[]) => void,
 ): void {
-  const keeper = logOf(tx.node);
-  if (keeper?.log.policy.id !== log) return;
-  const { awaited } = keeper.log;
+  const logReplica = logOf(tx.node);
+  if (logReplica?.log.policy.id !== log) return;
+  const { awaited } = logReplica.log;
   const proven: ProvenOrder[] = [];
   const all = [...awaited].flatMap(([name, place]) => {
     const at = subtrees.findIndex(({ start, end }) => {

@@ -27,7 +27,7 @@ import { concludeList } from './crl.ts';
 import { disableIfRemoved, publishKeys } from './external-account.ts';
 import { concludeIssuance, requestProven, resumeIssuance } from './finalize.ts';
 import { loadForGate } from './issue.ts';
-import { isForKeepers, noteEntry, takeProvenOrders } from './logged-order.ts';
+import { needsAbsentLog, noteEntry, takeProvenOrders } from './logged-order.ts';
 import { takeMailReply } from './mail-reply.ts';
 import { handleRequest, turnAway } from './routes.ts';
 import { crlsOf, ratesOf, reusableOf } from './state.ts';
@@ -64,7 +64,7 @@ export const acme = {
         loadForGate(tx, page);
         for (const row of page) noteEntry(tx.node, tx.stored(row) ?? { ...row, fields: {} });
       },
-      canTakeOver: (tx, order) => !isForKeepers(tx, tx.policy, order),
+      canTakeOver: (tx, order) => !needsAbsentLog(tx, tx.policy, order),
       run: resumeIssuance,
     },
   ],

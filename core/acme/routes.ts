@@ -190,9 +190,9 @@ function isKnown(tx: Transaction, error: Problem): boolean {
   const circle = coverageOf(error);
   if (circle === 'nobody') return true;
   const { forwarding } = progressOf(tx.memory);
-  const isMakerAway = forwarding?.to === undefined && forwarding?.isInstead === true;
-  const isForMaker = error.status === 404 || error.extras.isForMaker === true;
-  return tx.syncBarrier('a refusal', circle) && !(isMakerAway && isForMaker);
+  const isCreatorAway = forwarding?.to === undefined && forwarding?.isInstead === true;
+  const isForCreator = error.status === 404 || error.extras.isForCreator === true;
+  return tx.syncBarrier('a refusal', circle) && !(isCreatorAway && isForCreator);
 }
 
 function runRoute(

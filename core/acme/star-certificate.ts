@@ -193,6 +193,6 @@ function renew(
 
 /** The CA may have been re-keyed or removed since the order was created. */
 function issuerInPlaceOf(policy: Policy, id: string): CaPolicy | undefined {
-  const family = caById(policy, id)?.heirOf ?? id;
-  return policy.cas.find((one) => (one.heirOf ?? one.id) === family);
+  const family = caById(policy, id)?.successorOf ?? id;
+  return policy.cas.find((one) => (one.successorOf ?? one.id) === family);
 }

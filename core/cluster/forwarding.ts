@@ -101,16 +101,17 @@ function begin(tx: Transaction, cluster: Gossip, input: ClientRequest): Elsewher
   const { web, via } = input;
   const jws = outerOf(tx, web);
   const nonce = jws && nonces.read(jws.nonce, tx.now.monoMs);
-  const maker = nonce?.ok && !via?.isSpent ? makerOf(tx, cluster, web) : undefined;
-  progress.forwarding = { isInstead: maker !== undefined };
+  const creator = nonce?.ok && !via?.isSpent ? creatorOf(tx, cluster, web) : undefined;
+  progress.forwarding = { isInstead: creator !== undefined };
   if (nonce === undefined) return undefined;
   if (nonce.ok) {
-    const isBackThere = maker !== undefined && maker === via?.from;
-    if (maker === undefined || !(isBackThere || cluster.peers.isAvailable(maker))) return undefined;
+    const isBackThere = creator !== undefined && creator === via?.from;
+    if (creator === undefined || !(isBackThere || cluster.peers.isAvailable(creator)))
+      return undefined;
     nonces.spend(nonce.counter);
     if (isBackThere) return { kind: 'yours' };
     progress.isNonceSpent = true;
-    return send(tx, cluster, input, maker, true);
+    return send(tx, cluster, input, creator, true);
   }
   if (nonce.issuer === undefined) return undefined;
   if (via !== undefined) {
@@ -145,22 +146,22 @@ function outerOf(tx: Transaction, web: WebRequest): OuterJws | undefined {
  * The peer that created the object of a request. Undefined if this node may have newer state, or if
  * that peer was removed or is a legacy peer: a sync barrier with all peers applies instead.
  */
-function makerOf(tx: Transaction, cluster: Gossip, { target }: WebRequest): string | undefined {
+function creatorOf(tx: Transaction, cluster: Gossip, { target }: WebRequest): string | undefined {
   const { membership, rounds } = cluster;
   const { tag, key } = taggedIn(target) ?? {};
   if (key === undefined || tag === tagOf(membership.self.node)) return undefined;
-  const maker = membership.peers.find((peer) => tagOf(peer) === tag);
-  if (maker === undefined || cluster.peers.isLegacy(maker)) return undefined;
+  const creator = membership.peers.find((peer) => tagOf(peer) === tag);
+  if (creator === undefined || cluster.peers.isLegacy(creator)) return undefined;
   const dot = tx.stored(key)?.dot;
-  if (dot === undefined || dot.origin.startsWith(`${maker}.`)) return maker;
-  return covers(rounds.seenBy(maker) ?? EMPTY_VECTOR, dot) ? maker : undefined;
+  if (dot === undefined || dot.origin.startsWith(`${creator}.`)) return creator;
+  return covers(rounds.seenBy(creator) ?? EMPTY_VECTOR, dot) ? creator : undefined;
 }
 
 /** Whether this node has the object, and would serve a request with its own nonce itself. */
 function isKnownHereAlone(tx: Transaction, cluster: Gossip, web: WebRequest): boolean {
   const { key } = taggedIn(web.target) ?? {};
   return (
-    key !== undefined && tx.stored(key) !== undefined && makerOf(tx, cluster, web) === undefined
+    key !== undefined && tx.stored(key) !== undefined && creatorOf(tx, cluster, web) === undefined
   );
 }
 

@@ -11,7 +11,7 @@ import type { ChallengeType } from './validation.ts';
 export interface CaPolicy {
   readonly id: string;
   /** For a successor issuer after a re-key: the id of the configured CA. */
-  readonly heirOf?: string;
+  readonly successorOf?: string;
   /** PEM of everything after the leaf, and the same with the root at its end. */
   readonly chainPem: string;
   readonly fullChainPem: string;
@@ -90,7 +90,7 @@ export function issuingCa(policy: Policy): CaPolicy {
 
 /** The default CA with its original key. Its certificates have the URLs without a CA id. */
 export function defaultCa(policy: Policy): CaPolicy {
-  return policy.cas.find(({ heirOf }) => heirOf === undefined) ?? policy.cas[0];
+  return policy.cas.find(({ successorOf }) => successorOf === undefined) ?? policy.cas[0];
 }
 
 export function caById(policy: Policy, id: string): CaPolicy | undefined {

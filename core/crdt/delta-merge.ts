@@ -72,12 +72,12 @@ export class DeltaMerge {
    * Our records in the range of a key scan that the peer has deleted: it has seen them, but lacks
    * them. Seeing the creation dot is enough, even if the record was edited since.
    */
-  deletedFrom(listing: KeyScan, ours: readonly Record[]): readonly RecordKey[] {
-    const theirs = new Set(listing.records.map(keyText));
+  deletedFrom(scan: KeyScan, ours: readonly Record[]): readonly RecordKey[] {
+    const theirs = new Set(scan.records.map(keyText));
     return ours
       .filter((record) => {
         const isThere = theirs.has(keyText(record)) || this.#state.schema.isTombstone(record);
-        return !isThere && wasSeen(listing.vector, record);
+        return !isThere && wasSeen(scan.vector, record);
       })
       .map(({ kind, id }) => ({ kind, id }));
   }

@@ -125,16 +125,16 @@ export function encodeRequest(ask: SyncRequest, { say, knows }: VectorEncoder = 
   };
 }
 
-export function encodeDelta(page: Delta, { say }: Pick<VectorEncoder, 'say'> = IN_FULL): Json {
-  const { complete, scan: listing } = page;
+export function encodeDelta(delta: Delta, { say }: Pick<VectorEncoder, 'say'> = IN_FULL): Json {
+  const { complete, scan: listing } = delta;
   return {
-    base: say(page.base),
-    chain: page.chain,
-    since: cursorToJson(page.since, say),
-    known: page.known && [page.known.origin, page.known.seq],
-    records: page.records.map(recordToJson),
-    floor: say(page.gcWatermark),
-    next: cursorToJson(page.next, say),
+    base: say(delta.base),
+    chain: delta.chain,
+    since: cursorToJson(delta.since, say),
+    known: delta.known && [delta.known.origin, delta.known.seq],
+    records: delta.records.map(recordToJson),
+    floor: say(delta.gcWatermark),
+    next: cursorToJson(delta.next, say),
     complete: complete && {
       vector: say(complete.vector),
       digest: { day: complete.digest.day, sum: complete.digest.sum },
@@ -145,24 +145,24 @@ export function encodeDelta(page: Delta, { say }: Pick<VectorEncoder, 'say'> = I
       vector: say(listing.vector),
       records: listing.records.map(recordToJson),
     },
-    clockMs: page.clockMs,
-    isEstablished: page.isEstablished,
+    clockMs: delta.clockMs,
+    isEstablished: delta.isEstablished,
   };
 }
 
 /** Decodes a peer's sync request; undefined if it is malformed. */
 export function decodeRequest(
   json: unknown,
-  hearing: VectorDecoder = IN_FULL,
+  decoder: VectorDecoder = IN_FULL,
 ): SyncRequest | undefined {
   return attempt(() => {
     const names = ['chain', 'clockMs', 'cursor', 'knows', 'listing', 'origin', 'vector'];
     const ask = membersOf(json, names);
-    hearing.mention(readNames(ask['knows']));
+    decoder.mention(readNames(ask['knows']));
     return {
       origin: nullOr(ask['origin'], readOrigin),
-      vector: must(hearing.hear(ask['vector'])),
-      cursor: readCursor(ask['cursor'], hearing),
+      vector: must(decoder.hear(ask['vector'])),
+      cursor: readCursor(ask['cursor'], decoder),
       chain: readShort(ask['chain']),
       scan: nullOr(ask['listing'], (listing) => ({
         after: readPosition(membersOf(listing, ['after'])['after']),
@@ -190,22 +190,22 @@ const DELTA_MEMBERS = [
 export function decodeDelta(
   schema: Schema,
   json: unknown,
-  hearing: VectorDecoder = IN_FULL,
+  decoder: VectorDecoder = IN_FULL,
 ): Delta | undefined {
   return attempt(() => {
-    const page = membersOf(json, DELTA_MEMBERS);
+    const delta = membersOf(json, DELTA_MEMBERS);
     return {
-      base: must(hearing.hear(page['base'])),
-      chain: readShort(page['chain']),
-      since: readCursor(page['since'], hearing),
-      known: nullOr(page['known'], readDot),
-      records: readRecords(schema, page['records']),
-      gcWatermark: must(hearing.hear(page['floor'])),
-      next: readCursor(page['next'], hearing),
-      complete: nullOr(page['complete'], (complete) => readComplete(complete, hearing)),
-      scan: nullOr(page['listing'], (listing) => readListing(schema, listing, hearing)),
-      clockMs: readCount(page['clockMs']),
-      isEstablished: readBoolean(page['isEstablished']),
+      base: must(decoder.hear(delta['base'])),
+      chain: readShort(delta['chain']),
+      since: readCursor(delta['since'], decoder),
+      known: nullOr(delta['known'], readDot),
+      records: readRecords(schema, delta['records']),
+      gcWatermark: must(decoder.hear(delta['floor'])),
+      next: readCursor(delta['next'], decoder),
+      complete: nullOr(delta['complete'], (complete) => readComplete(complete, decoder)),
+      scan: nullOr(delta['listing'], (listing) => readKeyScan(schema, listing, decoder)),
+      clockMs: readCount(delta['clockMs']),
+      isEstablished: readBoolean(delta['isEstablished']),
     };
   });
 }
@@ -328,7 +328,7 @@ function readSum(json: unknown): string {
   return json;
 }
 
-function readListing(schema: Schema, json: unknown, { hear }: VectorDecoder): KeyScan {
+function readKeyScan(schema: Schema, json: unknown, { hear }: VectorDecoder): KeyScan {
   const listing = membersOf(json, ['after', 'records', 'through', 'vector']);
   return {
     after: readPosition(listing['after']),

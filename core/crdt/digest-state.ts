@@ -28,23 +28,23 @@ export function digestAfter(
     schema,
     digest,
     hasDigest: isCounted,
-    scrub: recount,
+    scrub: progress,
   }: DigestState & { readonly schema: Schema },
   hash: KeyedHash,
   steps: readonly Step[],
 ): DigestState {
-  if (steps.length === 0) return { digest, hasDigest: isCounted, scrub: recount };
+  if (steps.length === 0) return { digest, hasDigest: isCounted, scrub: progress };
   const after = isCounted ? advance(schema, digest, hash, steps) : digest;
-  if (recount === null) return { digest: after, hasDigest: isCounted, scrub: recount };
+  if (progress === null) return { digest: after, hasDigest: isCounted, scrub: progress };
   const known = (record: Record | undefined): Record | undefined => {
-    return record && !isOpen(recount, record.dot) ? record : undefined;
+    return record && !isOpen(progress, record.dot) ? record : undefined;
   };
   const counted = steps.map(({ before, after }) => ({
     before: known(before),
     after: known(after),
   }));
-  const { sums } = advance(schema, { ...digest, sums: recount.sums }, hash, counted);
-  return { digest: after, hasDigest: isCounted, scrub: { ...recount, sums } };
+  const { sums } = advance(schema, { ...digest, sums: progress.sums }, hash, counted);
+  return { digest: after, hasDigest: isCounted, scrub: { ...progress, sums } };
 }
 
 function isOpen({ from, to }: Scrub, dot: Dot): boolean {

@@ -5,7 +5,7 @@ import {
   follow,
   HLC_ZERO,
   isTimestamp,
-  MAX_STAMP_MS,
+  MAX_TIMESTAMP_MS,
   nextTimestamp,
   observe,
   timestampMs,
@@ -13,7 +13,7 @@ import {
 } from './hlc.ts';
 
 const moment = fc.record({
-  ms: fc.oneof(fc.nat(3), fc.integer({ min: 0, max: MAX_STAMP_MS })),
+  ms: fc.oneof(fc.nat(3), fc.integer({ min: 0, max: MAX_TIMESTAMP_MS })),
   counter: fc.oneof(fc.nat(3), fc.nat(0xffff)),
   node: fc.constantFrom('-', 'a', 'A', 'a-0', '_', 'node-1'),
 });

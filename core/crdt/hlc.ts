@@ -20,7 +20,7 @@ export interface HlcState {
 export const HLC_ZERO: HlcState = { ms: 0, counter: 0 };
 
 /** The latest time that a timestamp can hold: 48 bits of milliseconds, in the year 10889. */
-export const MAX_STAMP_MS: number = 2 ** 48 - 1;
+export const MAX_TIMESTAMP_MS: number = 2 ** 48 - 1;
 
 const MAX_COUNTER = 0xffff;
 const MS_DIGITS = 12;
@@ -33,7 +33,7 @@ export function nextTimestamp(
   wallMs: number,
   node: string,
 ): readonly [stamp: Timestamp, clock: HlcState] {
-  const wall = Math.min(Math.max(Math.trunc(wallMs), 0), MAX_STAMP_MS);
+  const wall = Math.min(Math.max(Math.trunc(wallMs), 0), MAX_TIMESTAMP_MS);
   const next = wall > clock.ms ? { ms: wall, counter: 0 } : successor(clock);
   const stamp = `${textOf(next)}-${node}`;
   assert(isTimestamp(stamp), `not a node id: ${node}`);
@@ -99,7 +99,7 @@ export function isTimestamp(json: unknown): json is Timestamp {
 
 function successor(clock: HlcState): HlcState {
   if (clock.counter < MAX_COUNTER) return { ms: clock.ms, counter: clock.counter + 1 };
-  assert(clock.ms < MAX_STAMP_MS, 'the clock has run out of stamps');
+  assert(clock.ms < MAX_TIMESTAMP_MS, 'the clock has run out of stamps');
   return { ms: clock.ms + 1, counter: 0 };
 }
 

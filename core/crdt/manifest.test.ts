@@ -140,18 +140,18 @@ test('the first count builds the manifest of a database from an older version', 
   const cluster = withOperators(1, 'ab');
   const node = cluster.nodes[0]!;
   cluster.put(node, 'operator', 'b', deletion(AT));
-  const facts = [...node.facts].filter(([name]) => name.startsWith('manifest/'));
-  assert.is(facts.length, 2);
-  for (const [name] of facts) node.facts.delete(name);
+  const metadata = [...node.metadata].filter(([name]) => name.startsWith('manifest/'));
+  assert.is(metadata.length, 2);
+  for (const [name] of metadata) node.metadata.delete(name);
   restart(cluster, node);
-  for (const [name, text] of facts) assert.is(node.facts.get(name), text);
+  for (const [name, text] of metadata) assert.is(node.metadata.get(name), text);
 });
 
 test('a malformed manifest entry is reported by name', () => {
-  const { facts } = withOperators(1, 'a').nodes[0]!;
+  const { metadata } = withOperators(1, 'a').nodes[0]!;
   const name = 'manifest/operator/a';
   for (const text of ['', '7', '["n0.i0:1"]', '["x",{}]', '["n0.i0:1",{"deleted":1}]']) {
-    assert.equal(replicaFrom(SCHEMA, new Map(facts).set(name, text), 'boot'), { broken: name });
+    assert.equal(replicaFrom(SCHEMA, new Map(metadata).set(name, text), 'boot'), { broken: name });
   }
 });
 

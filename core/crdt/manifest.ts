@@ -57,15 +57,15 @@ export function lostRows(
  * range ends just before the first lost row, and the next range covers that key alone: with its
  * tombstone, or else with an empty vector, from which no version of Akamu infers a deletion.
  */
-export function scrubbed(manifest: Manifest, listing: KeyScan): KeyScan {
-  const { after, records } = listing;
-  const [lost] = lostRows(manifest, records, after, listing.through);
-  if (lost === undefined) return listing;
+export function scrubbed(manifest: Manifest, scan: KeyScan): KeyScan {
+  const { after, records } = scan;
+  const [lost] = lostRows(manifest, records, after, scan.through);
+  if (lost === undefined) return scan;
   const before = keyBefore(lost);
   const earlier = records.filter((row) => order(row, lost) < 0);
-  if (order(after, before) < 0) return { ...listing, through: before, records: earlier };
+  if (order(after, before) < 0) return { ...scan, through: before, records: earlier };
   const through = { kind: lost.kind, id: lost.id };
-  if ('deleted' in lost.fields) return { ...listing, through, records: [...earlier, lost] };
+  if ('deleted' in lost.fields) return { ...scan, through, records: [...earlier, lost] };
   return { after, through, vector: EMPTY_VECTOR, records: earlier };
 }
 

@@ -10,18 +10,18 @@ const AT = '000000000001-0000-a';
 const EMPTY = emptyReplica(SCHEMA, 'n.1', 'boot');
 
 function apply(
-  facts: Map<string, string>,
+  metadata: Map<string, string>,
   before: ReplicaState | undefined,
   after: ReplicaState,
 ): void {
   for (const [name, value] of changedMetadata(before, after)) {
-    if (value === null) facts.delete(name);
-    else facts.set(name, value);
+    if (value === null) metadata.delete(name);
+    else metadata.set(name, value);
   }
 }
 
 test('facts that make no sense are named', () => {
-  const facts = new Map([['replica/origin', 'n.1']]);
+  const metadata = new Map([['replica/origin', 'n.1']]);
   const bad = [
     ['replica/origin', 'nonsense'],
     ['replica/seq', '-1'],
@@ -33,25 +33,27 @@ test('facts that make no sense are named', () => {
     ['replica/tomorrow', '1'],
   ] as const;
   for (const [name, value] of bad) {
-    assert.equal(replicaFrom(SCHEMA, new Map([...facts, [name, value]]), 'boot'), { broken: name });
+    assert.equal(replicaFrom(SCHEMA, new Map([...metadata, [name, value]]), 'boot'), {
+      broken: name,
+    });
   }
 });
 
 test('a database without a replica has none; facts of others are left alone', () => {
   assert.is(replicaFrom(SCHEMA, new Map([['node', 'x']]), 'boot'), undefined);
-  const facts = new Map([['node', 'x']]);
-  apply(facts, undefined, EMPTY);
-  assert.equal(replicaFrom(SCHEMA, facts, 'boot'), EMPTY);
+  const metadata = new Map([['node', 'x']]);
+  apply(metadata, undefined, EMPTY);
+  assert.equal(replicaFrom(SCHEMA, metadata, 'boot'), EMPTY);
 });
 
 test('a replica survives as its changes, and a write changes only a few facts', () => {
   const made = { made: first(AT, 1) };
   const change = { kind: 'account', id: 'a', before: undefined, fields: made };
-  const facts = new Map<string, string>();
-  apply(facts, undefined, EMPTY);
+  const metadata = new Map<string, string>();
+  apply(metadata, undefined, EMPTY);
   const written = write(EMPTY, HASH, [change]).state;
   assert.equal([...changedMetadata(EMPTY, written).keys()], ['replica/seq', 'replica/digest/-1']);
-  apply(facts, EMPTY, written);
+  apply(metadata, EMPTY, written);
   const seen: ReplicaState = {
     ...written,
     seen: new Map([['b.1', 4]]),
@@ -60,18 +62,18 @@ test('a replica survives as its changes, and a write changes only a few facts', 
     peerDay: 3,
     digest: { ...written.digest, horizonDay: 2 },
   };
-  apply(facts, written, seen);
-  assert.equal(replicaFrom(SCHEMA, facts, 'boot'), seen);
+  apply(metadata, written, seen);
+  assert.equal(replicaFrom(SCHEMA, metadata, 'boot'), seen);
   const moved = reincarnate({ ...seen, ahead: new Map() }, 'n.2');
-  apply(facts, seen, moved);
-  assert.equal(replicaFrom(SCHEMA, facts, 'boot'), moved);
+  apply(metadata, seen, moved);
+  assert.equal(replicaFrom(SCHEMA, metadata, 'boot'), moved);
 });
 
 test('fetches end with the process', () => {
   const pull = { cursor: null, chain: 'x', everything: true, scan: null };
-  const facts = new Map<string, string>();
-  apply(facts, undefined, { ...EMPTY, pulls: new Map([['p', pull]]), chains: 4, generation: 2 });
-  assert.equal(replicaFrom(SCHEMA, facts, 'next'), emptyReplica(SCHEMA, 'n.1', 'next'));
+  const metadata = new Map<string, string>();
+  apply(metadata, undefined, { ...EMPTY, pulls: new Map([['p', pull]]), chains: 4, generation: 2 });
+  assert.equal(replicaFrom(SCHEMA, metadata, 'next'), emptyReplica(SCHEMA, 'n.1', 'next'));
 });
 
 test.run();

@@ -27,16 +27,16 @@ const MANIFEST = 'manifest/';
 export function changedMetadata(before: ReplicaState | undefined, after: ReplicaState): Metadata {
   // Hot path: most inputs only read.
   if (before === after) return NO_METADATA;
-  const facts = new Map<string, string | null>();
+  const metadata = new Map<string, string | null>();
   const note = (name: string, old: string | undefined, now: string): void => {
-    if (old !== now) facts.set(`replica/${name}`, now);
+    if (old !== now) metadata.set(`replica/${name}`, now);
   };
   note('origin', before?.origin, after.origin);
   const noteNumber = (name: string, old: number | undefined, now: number): void => {
-    if (old !== now) facts.set(`replica/${name}`, now.toString());
+    if (old !== now) metadata.set(`replica/${name}`, now.toString());
   };
   const noteFlag = (name: string, old: boolean, now: boolean): void => {
-    if (old !== now) facts.set(`replica/${name}`, now ? '1' : null);
+    if (old !== now) metadata.set(`replica/${name}`, now ? '1' : null);
   };
   noteNumber('seq', before?.seq, after.seq);
   noteNumber('peer-day', before?.peerDay, after.peerDay);
@@ -48,31 +48,35 @@ export function changedMetadata(before: ReplicaState | undefined, after: Replica
     if (old === after[member]) continue;
     const changes = differences(after[member], old ?? EMPTY_VECTOR, Number.POSITIVE_INFINITY)!;
     for (const [origin, seq] of changes) {
-      facts.set(`replica/${name}/${origin}`, seq === 0 ? null : seq.toString());
+      metadata.set(`replica/${name}/${origin}`, seq === 0 ? null : seq.toString());
     }
   }
-  noteManifest(facts, before?.manifest ?? EMPTY_MANIFEST, after.manifest);
+  noteManifest(metadata, before?.manifest ?? EMPTY_MANIFEST, after.manifest);
   const oldSums = before?.digest.sums;
-  if (oldSums === after.digest.sums) return facts;
+  if (oldSums === after.digest.sums) return metadata;
   for (const [day, sum] of after.digest.sums) {
     const old = oldSums?.get(day);
     if (old !== sum) note(`digest/${day}`, old && sumText(old), sumText(sum));
   }
   for (const day of oldSums?.keys() ?? []) {
-    if (!after.digest.sums.has(day)) facts.set(`replica/digest/${day}`, null);
+    if (!after.digest.sums.has(day)) metadata.set(`replica/digest/${day}`, null);
   }
-  return facts;
+  return metadata;
 }
 
-function noteManifest(facts: Map<string, string | null>, before: Manifest, after: Manifest): void {
+function noteManifest(
+  metadata: Map<string, string | null>,
+  before: Manifest,
+  after: Manifest,
+): void {
   if (before === after) return;
   for (const [key, entry] of after) {
     const old = before.get(key);
     if (old === entry) continue;
     const text = entryText(entry);
-    if (old === undefined || entryText(old) !== text) facts.set(MANIFEST + key, text);
+    if (old === undefined || entryText(old) !== text) metadata.set(MANIFEST + key, text);
   }
-  for (const key of before.keys()) if (!after.has(key)) facts.set(MANIFEST + key, null);
+  for (const key of before.keys()) if (!after.has(key)) metadata.set(MANIFEST + key, null);
 }
 
 /**
@@ -81,17 +85,17 @@ function noteManifest(facts: Map<string, string | null>, before: Manifest, after
  */
 export function replicaFrom(
   schema: Schema,
-  facts: ReadonlyMap<string, string>,
+  metadata: ReadonlyMap<string, string>,
   boot: string,
 ): ReplicaState | undefined | { readonly broken: string } {
-  const origin = facts.get('replica/origin');
+  const origin = metadata.get('replica/origin');
   if (origin === undefined) return undefined;
   if (!isOrigin(origin)) return { broken: 'replica/origin' };
   const vectors = { seen: new Map(), gcWatermark: new Map(), ahead: new Map() } as const;
   const numbers = { seq: 0, horizon: 0, 'peer-day': 0 };
   const sums = new Map<number, Sum>();
   const manifest = new Map<string, Entry>();
-  for (const [name, text] of [...facts].sort(([a], [b]) => compareText(a, b))) {
+  for (const [name, text] of [...metadata].sort(([a], [b]) => compareText(a, b))) {
     if (name.startsWith(MANIFEST)) {
       const key = name.slice(MANIFEST.length);
       const entry = entryFromText(schema, key, text);
@@ -107,8 +111,8 @@ export function replicaFrom(
   }
   const digest = { sums, horizonDay: numbers.horizon };
   const { seq, 'peer-day': peerDay } = numbers;
-  const isCounted = !facts.has('replica/uncounted');
-  const isEstablished = facts.has('replica/established');
+  const isCounted = !metadata.has('replica/uncounted');
+  const isEstablished = metadata.has('replica/established');
   const flags = { hasDigest: isCounted, isEstablished };
   return {
     ...emptyReplica(schema, origin, boot),

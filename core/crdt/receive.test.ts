@@ -183,7 +183,7 @@ test('while deletions are reconciled with one peer, those of another wait', () =
   const cluster = new Cluster(1);
   const [node] = cluster.nodes as [Node];
   const floor = new Map([['b.1', 5]]);
-  const listing = { after: null, through: null, vector: new Map([['b.1', 5]]), records: [] };
+  const scan = { after: null, through: null, vector: new Map([['b.1', 5]]), records: [] };
   assert.is(
     take(cluster, node, 'b', pageOf({ gcWatermark: floor, complete: complete(['b.1', 5]) })),
     'merged',
@@ -198,7 +198,7 @@ test('while deletions are reconciled with one peer, those of another wait', () =
   assert.is(take(cluster, node, 'c', fromC), 'waits');
   assert.is(node.records.size, 0);
   const { chain } = syncRequest(node.state, 'b');
-  const last = pageOf({ chain, gcWatermark: floor, scan: listing, complete: complete(['b.1', 5]) });
+  const last = pageOf({ chain, gcWatermark: floor, scan, complete: complete(['b.1', 5]) });
   assert.is(take(cluster, node, 'b', last), 'complete');
   take(cluster, node, 'c', fromC);
   assert.is(node.records.size, 0, 'its birth is covered and it is absent: it was deleted');
@@ -279,8 +279,8 @@ test('a fetch of everything deletes nothing by the word of a peer that is restor
     take({ gcWatermark: isRestored ? new Map() : vector, complete: complete(...vector) });
     // A fetch of everything begins without a floor, so its listing is repeated.
     if (!isRestored) {
-      const listing = { after: null, through: null, vector, records: [] };
-      take({ gcWatermark: vector, scan: listing, complete: complete(...vector) });
+      const scan = { after: null, through: null, vector, records: [] };
+      take({ gcWatermark: vector, scan, complete: complete(...vector) });
     }
     return node.records.size;
   });
@@ -339,7 +339,7 @@ function purgeOperator(cluster: Cluster, node: Node, id: string): void {
 
 /** Takes a backup, and returns a function that restores it. */
 function backUp(cluster: Cluster, node: Node): () => void {
-  const backup = { records: new Map(node.records), facts: new Map(node.facts) };
+  const backup = { records: new Map(node.records), metadata: new Map(node.metadata) };
   return () => {
     Object.assign(node, backup);
     cluster.restart(node, false);

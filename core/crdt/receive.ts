@@ -59,13 +59,13 @@ const LISTING_ROWS = 10_000;
 /** The next sync request for a peer. */
 export function syncRequest(state: ReplicaState, peer: string): SyncRequest {
   const pull = state.pulls.get(peer);
-  const listing = pull?.scan;
+  const scan = pull?.scan;
   return {
     origin: state.origin,
     vector: pull?.everything ? EMPTY_VECTOR : vectorOf(state),
     cursor: pull?.cursor ?? null,
     chain: pull?.chain ?? '',
-    scan: listing && !listing.done ? { after: listing.after } : null,
+    scan: scan && !scan.done ? { after: scan.after } : null,
     clockMs: state.clockMs,
   };
 }
@@ -79,47 +79,47 @@ export function receive(
   view: View,
   hash: KeyedHash,
   peer: string,
-  page: Delta,
+  delta: Delta,
   expiredMs: number,
 ): Receipt {
-  if (lastOwn(before, page) > before.seq) {
+  if (lastOwn(before, delta) > before.seq) {
     return { state: before, put: [], remove: [], result: 'forgotten', agrees: undefined };
   }
   const isAboutDeletions =
-    !coversAll(vectorOf(before), page.gcWatermark) ||
-    page.records.some(({ kind }) => before.schema.isDeletable(kind));
+    !coversAll(vectorOf(before), delta.gcWatermark) ||
+    delta.records.some(({ kind }) => before.schema.isDeletable(kind));
   const state = waitTurn(before, peer, isAboutDeletions);
-  const listing = expectedListing(state, peer, page);
-  const range = listing && rangeOf(state, view, listing);
-  const incoming = [...page.records, ...(listing?.records ?? [])];
+  const scan = expectedScan(state, peer, delta);
+  const range = scan && rangeOf(state, view, scan);
+  const incoming = [...delta.records, ...(scan?.records ?? [])];
   const mustWait = (reconciler(state) ?? peer) !== peer;
   const taken = mustWait
     ? incoming.filter(({ kind }) => !before.schema.isDeletable(kind))
     : incoming;
   const merging = new DeltaMerge(state, view, taken, expiredMs);
   const goneBefore = state.pulls.get(peer)?.scan?.gone ?? [];
-  const provesDeletions = listing && range && merging.isBehind(page.gcWatermark);
-  const goneNow = provesDeletions ? merging.deletedFrom(listing, range.rows) : [];
+  const provesDeletions = scan && range && merging.isBehind(delta.gcWatermark);
+  const goneNow = provesDeletions ? merging.deletedFrom(scan, range.rows) : [];
   const gone = [...goneBefore, ...goneNow];
-  const doomed = page.complete === null || gone.length === 0 ? [] : view.load(gone);
-  const inListing = new Set(listing?.records);
+  const doomed = delta.complete === null || gone.length === 0 ? [] : view.load(gone);
+  const inScan = new Set(scan?.records);
   for (const record of taken) {
-    merging.take(record, inListing.has(record) ? listing?.vector : undefined);
+    merging.take(record, inScan.has(record) ? scan?.vector : undefined);
   }
   const merged = merging.outcome(hash);
   if (taken.length < incoming.length) return { ...merged, result: 'waits', agrees: undefined };
   const listed = range
-    ? listedThrough(merged.state, peer, page, range.through, gone)
+    ? listedThrough(merged.state, peer, delta, range.through, gone)
     : merged.state;
   const lastDay = Math.floor(expiredMs / DAY_MS) + DAYS_AHEAD;
-  const followed = follow(listed, peer, page, lastDay);
+  const followed = follow(listed, peer, delta, lastDay);
   // The peer has not deleted a record that it has just sent, whatever its key scan showed.
   const isRemoved = (_: unknown, at: number): boolean => {
     return followed.mayRemove && !merging.changes(gone[at]!);
   };
   const ended = removal(followed.state, hash, gone.filter(isRemoved), doomed.filter(isRemoved));
   const isComplete = followed.result === 'complete';
-  const agrees = isComplete ? agreement(ended.state, page.complete!) : undefined;
+  const agrees = isComplete ? agreement(ended.state, delta.complete!) : undefined;
   return { ...ended, put: merged.put, result: followed.result, agrees };
 }
 
@@ -132,33 +132,33 @@ interface Progress {
 }
 
 /** Advances the pull, and the vector too if the delta allows it. */
-function follow(state: ReplicaState, peer: string, page: Delta, lastDay: number): Progress {
+function follow(state: ReplicaState, peer: string, delta: Delta, lastDay: number): Progress {
   const stay = { state, result: 'merged', mayRemove: false } as const;
   const pull = state.pulls.get(peer);
   // An unsolicited delta can be complete on its own, but is not part of the pull.
-  const isFetch = pull === undefined || pull.chain === page.chain;
+  const isFetch = pull === undefined || pull.chain === delta.chain;
   const vector = vectorOf(state);
-  if (!coversAll(vector, page.base) || !continues(pull, page)) return stay;
-  const listing = isFetch ? (pull?.scan ?? null) : null;
-  if (listing !== null && !coversAll(page.gcWatermark, listing.shown)) {
+  if (!coversAll(vector, delta.base) || !continues(pull, delta)) return stay;
+  const scan = isFetch ? (pull?.scan ?? null) : null;
+  if (scan !== null && !coversAll(delta.gcWatermark, scan.shown)) {
     // The peer was restored during the scan, so it may hold records that it showed as deleted.
-    return { ...follow(withScan(state, peer, null), peer, page, lastDay), mayRemove: false };
+    return { ...follow(withScan(state, peer, null), peer, delta, lastDay), mayRemove: false };
   }
-  const listedFloor = listing?.done ? listing.gcWatermark : EMPTY_VECTOR;
-  const misses = !coversAll(joinVectors(vector, listedFloor), page.gcWatermark);
-  if (page.complete === null || misses || listing?.done === false) {
-    return isFetch ? { ...stay, state: onward(state, peer, page, misses) } : stay;
+  const listedFloor = scan?.done ? scan.gcWatermark : EMPTY_VECTOR;
+  const misses = !coversAll(joinVectors(vector, listedFloor), delta.gcWatermark);
+  if (delta.complete === null || misses || scan?.done === false) {
+    return isFetch ? { ...stay, state: onward(state, peer, delta, misses) } : stay;
   }
-  const promoted = promote(state, page, page.complete, listedFloor, lastDay);
+  const promoted = promote(state, delta, delta.complete, listedFloor, lastDay);
   const after = isFetch ? dropPull(promoted, peer) : promoted;
   return { state: after, result: 'complete', mayRemove: isFetch };
 }
 
 /** True if a delta starts at the vector, or where the previous one ended. */
-function continues(pull: Pull | undefined, page: Delta): boolean {
-  if (page.since === null) return true;
-  if (pull === undefined || pull.chain !== page.chain || pull.cursor === null) return false;
-  return sameCursor(page.since, pull.cursor);
+function continues(pull: Pull | undefined, delta: Delta): boolean {
+  if (delta.since === null) return true;
+  if (pull === undefined || pull.chain !== delta.chain || pull.cursor === null) return false;
+  return sameCursor(delta.since, pull.cursor);
 }
 
 /** Takes over a peer's vector, and the GC watermark that the key scan has caught up with. */
@@ -186,17 +186,17 @@ function promote(
 }
 
 /** Advances an unfinished pull. Starts a key scan if we missed purged tombstones (`misses`). */
-function onward(state: ReplicaState, peer: string, page: Delta, misses: boolean): ReplicaState {
+function onward(state: ReplicaState, peer: string, delta: Delta, misses: boolean): ReplicaState {
   const before = state.pulls.get(peer);
   const mayList = (reconciler(state) ?? peer) === peer;
   const mustList = misses && mayList && (before?.scan == null || before.scan.done);
-  const restarts = page.since === null && (before === undefined || before.cursor !== null);
+  const restarts = delta.since === null && (before === undefined || before.cursor !== null);
   const isNew = restarts || mustList || before === undefined;
   const pull: Pull = {
-    cursor: page.next,
+    cursor: delta.next,
     chain: isNew ? `${state.boot}.${state.chains + 1}` : before.chain,
     everything: before?.everything ?? false,
-    scan: mustList ? newScan(page.gcWatermark) : (before?.scan ?? null),
+    scan: mustList ? newScan(delta.gcWatermark) : (before?.scan ?? null),
   };
   const pulls = new Map(state.pulls).set(peer, pull);
   return { ...state, pulls, chains: state.chains + 1 };
@@ -220,30 +220,30 @@ function agreement(
  * Skips our sequence number to the highest that a delta attributes to us, so that peers that
  * accepted the claim do not miss our next writes. Undefined if the number is implausible.
  */
-export function skipOwn(state: ReplicaState, page: Delta): ReplicaState | undefined {
-  const seq = lastOwn(state, page);
+export function skipOwn(state: ReplicaState, delta: Delta): ReplicaState | undefined {
+  const seq = lastOwn(state, delta);
   return seq > state.seq + MAX_SEQ_JUMP ? undefined : { ...state, seq };
 }
 
 /** The highest sequence number of our origin anywhere in a delta. */
-function lastOwn({ origin }: ReplicaState, page: Delta): number {
-  const { base, known, gcWatermark: floor, complete, scan: listing, records } = page;
-  const vectors = [base, floor, complete?.vector, listing?.vector];
+function lastOwn({ origin }: ReplicaState, delta: Delta): number {
+  const { base, known, gcWatermark: floor, complete, scan, records } = delta;
+  const vectors = [base, floor, complete?.vector, scan?.vector];
   let last = known?.origin === origin ? known.seq : 0;
   for (const vector of vectors) last = Math.max(last, vector?.get(origin) ?? 0);
   for (const { dot } of records) if (dot.origin === origin) last = Math.max(last, dot.seq);
-  for (const { dot } of listing?.records ?? []) {
+  for (const { dot } of scan?.records ?? []) {
     if (dot.origin === origin) last = Math.max(last, dot.seq);
   }
   return last;
 }
 
 /** The delta's key scan range, if it is the one that the running scan expects next. */
-function expectedListing(state: ReplicaState, peer: string, page: Delta): KeyScan | null {
+function expectedScan(state: ReplicaState, peer: string, delta: Delta): KeyScan | null {
   const pull = state.pulls.get(peer);
-  if (page.scan === null || pull?.scan == null || pull.scan.done) return null;
-  const isNext = pull.chain === page.chain && order(pull.scan.after, page.scan.after) === 0;
-  return isNext ? page.scan : null;
+  if (delta.scan === null || pull?.scan == null || pull.scan.done) return null;
+  const isNext = pull.chain === delta.chain && order(pull.scan.after, delta.scan.after) === 0;
+  return isNext ? delta.scan : null;
 }
 
 /**
@@ -253,14 +253,14 @@ function expectedListing(state: ReplicaState, peer: string, page: Delta): KeySca
 function rangeOf(
   { manifest }: ReplicaState,
   view: View,
-  listing: KeyScan,
+  scan: KeyScan,
 ): { readonly rows: readonly Record[]; readonly through: Position } {
-  const rows = view.deletables(listing.after, LISTING_ROWS);
+  const rows = view.deletables(scan.after, LISTING_ROWS);
   const last = rows.length < LISTING_ROWS ? null : rows.at(-1)!;
-  const isCut = last !== null && (listing.through === null || order(last, listing.through) < 0);
-  const through = isCut ? { kind: last.kind, id: last.id } : listing.through;
+  const isCut = last !== null && (scan.through === null || order(last, scan.through) < 0);
+  const through = isCut ? { kind: last.kind, id: last.id } : scan.through;
   const inside = rows.filter((row) => through === null || order(row, through) <= 0);
-  return { rows: [...inside, ...lostRows(manifest, inside, listing.after, through)], through };
+  return { rows: [...inside, ...lostRows(manifest, inside, scan.after, through)], through };
 }
 
 /** Advances a key scan by one range. */

@@ -110,12 +110,12 @@ const OPS = {
   },
   restart: (cluster, node, b) => cluster.restart(node, b % 2 === 0),
   backup: (_cluster, node) => {
-    node.backup = { records: new Map(node.records), facts: new Map(node.facts) };
+    node.backup = { records: new Map(node.records), metadata: new Map(node.metadata) };
   },
   restore: (cluster, node) => {
     if (node.backup === undefined) return;
     node.records = new Map(node.backup.records);
-    node.facts = new Map(node.backup.facts);
+    node.metadata = new Map(node.backup.metadata);
     cluster.restart(node, false);
     cluster.reached.add('restored');
   },
@@ -125,7 +125,7 @@ const OPS = {
   rollback: (cluster, node, b) => {
     if (node.backup === undefined) return;
     node.records = new Map(node.backup.records);
-    node.facts = new Map(node.backup.facts);
+    node.metadata = new Map(node.backup.metadata);
     cluster.restart(node, true);
     const [from, to] = pair(cluster, node, b);
     const isKnown = covers(vectorOf(cluster.nodes[to]!.state), nextDot(node.state));

@@ -263,7 +263,7 @@ export function waitTurn(state: ReplicaState, peer: string, mustWait: boolean): 
 
 /** The peer with which a key scan is in progress, if any. */
 export function reconciler(state: ReplicaState): string | undefined {
-  for (const [peer, { scan: listing }] of state.pulls) if (listing !== null) return peer;
+  for (const [peer, { scan }] of state.pulls) if (scan !== null) return peer;
   return undefined;
 }
 
@@ -274,8 +274,8 @@ export function withScan(
   change: Partial<NonNullable<Pull['scan']>> | null,
 ): ReplicaState {
   const pull = state.pulls.get(peer)!;
-  const listing = change && { ...pull.scan!, ...change };
-  return { ...state, pulls: new Map(state.pulls).set(peer, { ...pull, scan: listing }) };
+  const scan = change && { ...pull.scan!, ...change };
+  return { ...state, pulls: new Map(state.pulls).set(peer, { ...pull, scan }) };
 }
 
 /**
@@ -286,12 +286,12 @@ export function pullEverything(before: ReplicaState, peer: string): ReplicaState
   const state = waitTurn(before, peer, true);
   if (reconciler(state) !== undefined) return state;
   const chains = state.chains + 1;
-  const listing = newScan(EMPTY_VECTOR);
+  const scan = newScan(EMPTY_VECTOR);
   const pull: Pull = {
     cursor: null,
     chain: `${state.boot}.${chains}`,
     everything: true,
-    scan: listing,
+    scan,
   };
   return { ...state, chains, pulls: new Map(state.pulls).set(peer, pull) };
 }

@@ -22,8 +22,8 @@ const MAX_OF_ONE_DOT = 10_000;
 export function beginScrub(state: ReplicaState): ReplicaState {
   const to = storedVector(state);
   const isCounted = to.size === 0 || (state.hasDigest && state.digest.sums.size > 0);
-  const recount = to.size === 0 ? null : { from: EMPTY_VECTOR, to, sums: new Map() };
-  return { ...state, hasDigest: isCounted, scrub: recount };
+  const progress = to.size === 0 ? null : { from: EMPTY_VECTOR, to, sums: new Map() };
+  return { ...state, hasDigest: isCounted, scrub: progress };
 }
 
 /**
@@ -37,25 +37,25 @@ export function scrub(
   limit: number,
   see: (row: Record) => boolean = () => true,
 ): ReplicaUpdate {
-  const { scrub: recount } = state;
-  assert(recount !== null, 'a count is under way');
-  const open = [...beyond(recount.to, recount.from)].slice(0, ORIGINS);
-  if (open.length === 0) return { state: counted(state, recount), put: [], remove: [] };
-  const ranges = open.map(([origin]) => ({ origin, afterSeq: recount.from.get(origin) ?? 0 }));
+  const { scrub: progress } = state;
+  assert(progress !== null, 'a scrub is in progress');
+  const open = [...beyond(progress.to, progress.from)].slice(0, ORIGINS);
+  if (open.length === 0) return { state: counted(state, progress), put: [], remove: [] };
+  const ranges = open.map(([origin]) => ({ origin, afterSeq: progress.from.get(origin) ?? 0 }));
   const pages = wholeDots(view, ranges, Math.ceil(limit / open.length));
   const rows = open.flatMap(([, last], at) => {
     return pages[at]!.rows.filter((row) => row.dot.seq <= last && see(row));
   });
   const steps = rows.map((after) => ({ before: undefined, after }));
-  const { sums } = advance(state.schema, { ...state.digest, sums: recount.sums }, hash, steps);
+  const { sums } = advance(state.schema, { ...state.digest, sums: progress.sums }, hash, steps);
   const reached = open.map(([origin, last], at): [string, number] => {
     return [origin, Math.min(last, pages[at]!.through)];
   });
-  const from = joinVectors(recount.from, new Map(reached));
+  const from = joinVectors(progress.from, new Map(reached));
   // A database written by an older version has no manifest yet.
   const manifest = manifestAfter(state, rows);
   return {
-    state: { ...state, manifest, scrub: { ...recount, from, sums } },
+    state: { ...state, manifest, scrub: { ...progress, from, sums } },
     put: [],
     remove: [],
   };

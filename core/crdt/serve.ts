@@ -69,15 +69,15 @@ export function serve(
   assert(limits.records >= 1 && limits.records <= MAX_DELTA_RECORDS, 'a page holds some records');
   const since = usable(state, ask.cursor);
   const { streams, areAll } = readStreams(state, view, ask, since, limits.records);
-  const basket = new Batch(limits);
+  const batch = new Batch(limits);
   const isComplete =
     areAll &&
     streams.every(({ isWhole }) => isWhole) &&
     streams.every(({ rows, urgentFrom }) => {
-      return rows.every((row) => isSentAhead(state.schema, row, urgentFrom) || basket.take(row));
+      return rows.every((row) => isSentAhead(state.schema, row, urgentFrom) || batch.take(row));
     });
   const filled = isComplete
-    ? { records: basket.records, next: endOf(state, ask) }
+    ? { records: batch.records, next: endOf(state, ask) }
     : fill(state, streams, limits);
   return {
     base: ask.vector,
@@ -176,29 +176,29 @@ function fill(
   streams: readonly Stream[],
   limits: DeltaLimits,
 ): { readonly records: readonly Record[]; readonly next: Cursor } {
-  const basket = new Batch(limits);
+  const batch = new Batch(limits);
   const urgent = new Map<Origin, number>();
   const half = { records: limits.records / 2, bytes: limits.bytes / 2 };
   for (const { origin, urgentFrom, urgentRows } of streams) {
-    urgent.set(origin, takeUrgent(state.schema, basket, urgentFrom, urgentRows, half));
+    urgent.set(origin, takeUrgent(state.schema, batch, urgentFrom, urgentRows, half));
   }
   const bulk = new Map<Origin, number>();
   for (const { origin, last, from, rows, isWhole } of streams) {
     const ahead = urgent.get(origin)!;
-    const left = firstLeft(state.schema, basket, rows, ahead);
+    const left = firstLeft(state.schema, batch, rows, ahead);
     const taken = left < 0 ? rows : rows.slice(0, left);
     // If no rows are left, skip to the end, or overwritten dots would hold the cursor back.
     bulk.set(origin, left < 0 && isWhole ? last : reachedBy(taken, from, left < 0));
   }
   const { boot, generation } = state;
-  return { records: basket.records, next: { boot, generation, bulk, urgent } };
+  return { records: batch.records, next: { boot, generation, bulk, urgent } };
 }
 
 /** Adds rows to the batch. Returns the index of the first that does not fit, or -1. */
-function firstLeft(schema: Schema, basket: Batch, rows: readonly Record[], ahead: number): number {
+function firstLeft(schema: Schema, batch: Batch, rows: readonly Record[], ahead: number): number {
   return rows.findIndex((row, at) => {
     const isSame = row.dot.seq === rows[at - 1]?.dot.seq;
-    return !isSentAhead(schema, row, ahead) && !basket.take(row, isSame);
+    return !isSentAhead(schema, row, ahead) && !batch.take(row, isSame);
   });
 }
 
@@ -212,7 +212,7 @@ function reachedBy(rows: readonly Record[], from: number, isCut: boolean): numbe
 /** Takes urgent rows until the batch is half full. Returns the sequence number reached. */
 function takeUrgent(
   schema: Schema,
-  basket: Batch,
+  batch: Batch,
   from: number,
   rows: readonly Record[],
   half: DeltaLimits,
@@ -220,8 +220,8 @@ function takeUrgent(
   let reached = from;
   for (const row of rows) {
     const isSame = row.dot.seq === reached;
-    const isFull = basket.isBeyond(half) && !isSame;
-    if (schema.isUrgent(row) && (isFull || !basket.take(row, isSame))) break;
+    const isFull = batch.isBeyond(half) && !isSame;
+    if (schema.isUrgent(row) && (isFull || !batch.take(row, isSame))) break;
     reached = row.dot.seq;
   }
   return reached;
@@ -253,9 +253,9 @@ function lastKnown(state: ReplicaState, origin: Origin | null): Dot | null {
 /** One range of a key scan. */
 function list(state: ReplicaState, view: View, after: Position, limits: DeltaLimits): KeyScan {
   const rows = view.deletables(after, limits.records);
-  const basket = new Batch(limits);
-  const isEnd = rows.every((row) => basket.take(row)) && rows.length < limits.records;
-  const { records } = basket;
+  const batch = new Batch(limits);
+  const isEnd = rows.every((row) => batch.take(row)) && rows.length < limits.records;
+  const { records } = batch;
   const last = records.at(-1)!;
   const through = isEnd ? null : { kind: last.kind, id: last.id };
   return scrubbed(state.manifest, { after, through, vector: vectorOf(state), records });

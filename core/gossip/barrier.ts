@@ -10,7 +10,7 @@ import type { RecordKey } from '../crdt/record.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { Coverage } from './contract.ts';
 
-interface Wave {
+interface Running {
   readonly endMonoMs: number;
   /** Peers that have yet to respond; true once a request that counts has been sent. */
   readonly left: Map<string, boolean>;
@@ -29,7 +29,7 @@ export interface Ended {
 }
 
 export class Barrier {
-  #wave: Wave | undefined;
+  #running: Running | undefined;
   /** The number of the current or last barrier. */
   #number = 0;
   #isWanted = false;
@@ -39,7 +39,7 @@ export class Barrier {
 
   /** When a barrier next has to start or time out. */
   get nextMonoMs(): number {
-    if (this.#wave !== undefined) return this.#wave.endMonoMs;
+    if (this.#running !== undefined) return this.#running.endMonoMs;
     return this.#isWanted ? this.#nextMonoMs : Number.POSITIVE_INFINITY;
   }
 
@@ -53,7 +53,7 @@ export class Barrier {
   }
 
   mayBegin(monoMs: number): boolean {
-    return this.#wave === undefined && this.#isWanted && monoMs >= this.#nextMonoMs;
+    return this.#running === undefined && this.#isWanted && monoMs >= this.#nextMonoMs;
   }
 
   /** Starts a barrier that waits for `peers`. Those in `called` were just sent a request. */
@@ -64,7 +64,7 @@ export class Barrier {
     called: readonly string[],
   ): void {
     const left = new Map(peers.map((peer) => [peer, called.includes(peer)]));
-    this.#wave = { endMonoMs: monoMs + LIMITS.barrierMs, left, asked: circle };
+    this.#running = { endMonoMs: monoMs + LIMITS.barrierMs, left, asked: circle };
     this.#number++;
     this.#isWanted = false;
     this.#nextMonoMs = monoMs + LIMITS.barrierPauseMs;
@@ -75,23 +75,23 @@ export class Barrier {
    * request predates the barrier, so that the peer needs another one.
    */
   answered(peer: string, isAll: boolean): boolean {
-    const counts = this.#wave?.left.get(peer);
-    if (counts === false) this.#wave!.left.set(peer, true);
-    else if (isAll) this.#wave?.left.delete(peer);
+    const counts = this.#running?.left.get(peer);
+    if (counts === false) this.#running!.left.set(peer, true);
+    else if (isAll) this.#running?.left.delete(peer);
     return counts !== false;
   }
 
   /** Notes that a peer will not respond. */
   failed(peer: string): void {
-    if (this.#wave?.left.delete(peer)) this.#wave.asked = 'partial';
+    if (this.#running?.left.delete(peer)) this.#running.asked = 'partial';
   }
 
   /** Returns the result of a barrier that has ended, once. */
   takeEnded(monoMs: number): Ended | undefined {
-    if (this.#wave === undefined) return undefined;
-    const { left, endMonoMs, asked } = this.#wave;
+    if (this.#running === undefined) return undefined;
+    const { left, endMonoMs, asked } = this.#running;
     if (left.size > 0 && monoMs < endMonoMs) return undefined;
-    this.#wave = undefined;
+    this.#running = undefined;
     const late = [...left.keys()].filter((peer) => !this.#late.has(peer));
     this.#late = new Set(left.keys());
     return { key: keyOf(this.#number), asked: left.size === 0 ? asked : 'partial', late };
@@ -99,6 +99,6 @@ export class Barrier {
 }
 
 /** Tasks wait on a barrier as they wait on a record. No real record has this kind. */
-function keyOf(wave: number): RecordKey {
-  return { kind: 'catch-up', id: String(wave) };
+function keyOf(number: number): RecordKey {
+  return { kind: 'catch-up', id: String(number) };
 }

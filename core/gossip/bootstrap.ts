@@ -7,9 +7,9 @@ import type { Schema } from '../crdt/schema.ts';
 import type { Membership } from './membership.ts';
 
 /** How many intervals a node waits for a peer that may know more. */
-const PATIENCE = 2;
+const TIMEOUT_INTERVALS = 2;
 export class Bootstrap {
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   readonly #schema: Schema;
   readonly #counts: { [name: string]: number } = {};
   readonly #met = new Set<string>();
@@ -22,7 +22,7 @@ export class Bootstrap {
   constructor(schema: Schema, intervalMs: number) {
     this.#schema = schema;
     for (const { countedAs } of schema.kinds) if (countedAs) this.#counts[countedAs] = 0;
-    this.#patienceMs = PATIENCE * intervalMs;
+    this.#timeoutMs = TIMEOUT_INTERVALS * intervalMs;
   }
 
   /** When to check again whether this node may serve. */
@@ -33,7 +33,7 @@ export class Bootstrap {
   /** Schedules the next check for the timeout. A first sync with a peer brings it forward. */
   looked(monoMs: number): void {
     const sinceMonoMs = this.#wasEstablished ? this.#startMonoMs : this.#firstMonoMs;
-    const endMonoMs = (sinceMonoMs ?? Number.POSITIVE_INFINITY) + this.#patienceMs;
+    const endMonoMs = (sinceMonoMs ?? Number.POSITIVE_INFINITY) + this.#timeoutMs;
     this.#nextMonoMs = monoMs < endMonoMs ? endMonoMs : Number.POSITIVE_INFINITY;
   }
 
@@ -88,7 +88,7 @@ export class Bootstrap {
     const hasAll = strangers === 0 && peers.every((peer) => this.#met.has(peer));
     const isAnyone = wasEstablished && this.#met.size > 0;
     const sinceMonoMs = wasEstablished ? startMonoMs : this.#firstMonoMs;
-    const isOver = sinceMonoMs !== undefined && monoMs - sinceMonoMs >= this.#patienceMs;
+    const isOver = sinceMonoMs !== undefined && monoMs - sinceMonoMs >= this.#timeoutMs;
     this.#knowsEnough = hasNobody || hasAll || isAnyone || isOver;
     return this.#knowsEnough;
   }

@@ -32,13 +32,13 @@ interface Vote {
 
 /** Combines the expiry clocks of a cluster, so that nothing is removed until all of them agree. */
 export class ClockVotes {
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   readonly #votes = new Map<string, Vote>();
   #startMonoMs: number | undefined;
 
   /** `patienceMs`: a peer that has not been heard from for this long is ignored. */
-  constructor(patienceMs: number) {
-    this.#patienceMs = patienceMs;
+  constructor(timeoutMs: number) {
+    this.#timeoutMs = timeoutMs;
   }
 
   /** Notes a peer's expiry clock, Unix ms; 0 if it has none yet. */
@@ -53,7 +53,7 @@ export class ClockVotes {
     for (const peer of this.#votes.keys()) if (!peers.includes(peer)) this.#votes.delete(peer);
     const silent: Vote = { clockMs: 0, monoMs: startMonoMs };
     const votes = peers.map((peer) => this.#votes.get(peer) ?? silent);
-    const heard = votes.filter((vote) => monoMs - vote.monoMs < this.#patienceMs);
+    const heard = votes.filter((vote) => monoMs - vote.monoMs < this.#timeoutMs);
     const earliestMs = Math.min(ownMs, ...heard.map(({ clockMs }) => clockMs));
     return earliestMs > 0 ? earliestMs : undefined;
   }

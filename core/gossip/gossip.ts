@@ -217,7 +217,7 @@ export class Gossip {
         this.#maintenance.adoptOrphans(store, out);
         return;
       case 'piggyback-start': {
-        const encoder = this.#sessions.codecs.of(input.peer).speech(this.#sessions.sha256);
+        const encoder = this.#sessions.codecs.of(input.peer).encoder(this.#sessions.sha256);
         // No peer is named, so that it does not continue a fetch that may be in progress.
         out.push({
           kind: 'piggyback',

@@ -40,7 +40,7 @@ interface Contact {
   readonly failures: number;
 }
 
-const STRANGER: Contact = { node: undefined, failures: 0 };
+const UNIDENTIFIED: Contact = { node: undefined, failures: 0 };
 
 /** The part that is safe to use outside the state machine. */
 export type MembershipView = Pick<
@@ -83,7 +83,7 @@ export class Membership {
   constructor(options: MembershipOptions, seed: number) {
     this.#self = options.self;
     this.#isGenuine = options.isGenuine ?? (() => true);
-    this.#contacts = new Map(options.peers.map((url) => [url, STRANGER]));
+    this.#contacts = new Map(options.peers.map((url) => [url, UNIDENTIFIED]));
     const { peers, intervalMs } = options;
     this.handshakes = new Rounds({ peers, intervalMs, fanOut: 0 }, seed);
   }
@@ -197,7 +197,7 @@ export class Membership {
     const isClaim = url === null && known !== undefined && known !== node;
     const found = url !== null || contact.found === node ? node : undefined;
     // If a caller claims another node's URL, verify that with a handshake of our own.
-    const next = isClaim ? STRANGER : { node, found, failures: 0 };
+    const next = isClaim ? UNIDENTIFIED : { node, found, failures: 0 };
     if (next.found !== contact.found) this.#isChanged = true;
     this.#setContact(at, next);
   }
@@ -221,14 +221,14 @@ export class Membership {
   doubt(node: string): void {
     for (const [url, contact] of this.#contacts) {
       if (contact.node !== node) continue;
-      this.#setContact(url, { ...STRANGER, found: contact.found, formerly: node });
+      this.#setContact(url, { ...UNIDENTIFIED, found: contact.found, formerly: node });
     }
   }
 
   /** Replaces the configured URLs. */
   configure(urls: readonly string[]): void {
-    this.#contacts = new Map(urls.map((url) => [url, this.#contacts.get(url) ?? STRANGER]));
-    this.#planIntroductions();
+    this.#contacts = new Map(urls.map((url) => [url, this.#contacts.get(url) ?? UNIDENTIFIED]));
+    this.#planHandshakes();
   }
 
   /** Returns true once after a peer has written different keys into this node's own record. */
@@ -239,7 +239,7 @@ export class Membership {
   }
 
   /** Queues a removal notice. The host may talk to the removed node until it has been sent. */
-  bidFarewell(descriptor: NodeDescriptor, url: string): void {
+  notifyRemoved(descriptor: NodeDescriptor, url: string): void {
     if (this.removalNotices.bid(descriptor, url)) this.#isChanged = true;
   }
 
@@ -280,11 +280,11 @@ export class Membership {
     this.#members.delete(id);
     const issuer = toHex(issuerOf(id));
     if (this.#issuers.get(issuer) === id) this.#issuers.delete(issuer);
-    if (descriptor !== undefined && this.#isLoaded) this.bidFarewell(descriptor, url);
+    if (descriptor !== undefined && this.#isLoaded) this.notifyRemoved(descriptor, url);
     this.#isChanged = true;
     if (id !== this.self.node) return;
     this.#isRemoved = true;
-    this.#planIntroductions();
+    this.#planHandshakes();
     this.#log('error', 'this node was removed from the cluster and has stopped serving', {
       node: id,
     });
@@ -311,10 +311,10 @@ export class Membership {
 
   #setContact(url: string, contact: Contact): void {
     this.#contacts.set(url, contact);
-    this.#planIntroductions();
+    this.#planHandshakes();
   }
 
-  #planIntroductions(): void {
+  #planHandshakes(): void {
     this.handshakes.keep(this.#isRemoved ? [] : this.unidentified);
   }
 

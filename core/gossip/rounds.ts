@@ -33,7 +33,7 @@ const MAX_BACK_OFF = 20;
  * A request with no outcome after this long is abandoned. The host must time out sooner, or the
  * response to an old request would count for a later one.
  */
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 /** A peer counts as live for this many of its turns after it was last heard from. */
 const LIVE_TURNS = 4;
 
@@ -217,7 +217,7 @@ export class Rounds {
     if (peer === undefined) return false;
     const { askedMonoMs, againMonoMs = monoMs } = peer;
     if (monoMs < againMonoMs) return false;
-    if (askedMonoMs !== undefined && monoMs - askedMonoMs < PATIENCE_MS) return false;
+    if (askedMonoMs !== undefined && monoMs - askedMonoMs < TIMEOUT_MS) return false;
     this.#peers.set(name, { ...peer, askedMonoMs: monoMs, againMonoMs: undefined });
     return true;
   }

@@ -54,7 +54,7 @@ export function startSync(store: Store, out: Effects, sessions: Sessions, sync: 
   const pull = store.replica.pulls.get(peer);
   // After a divergence the peer may need repair too, and it compares digests only in a delta.
   const isDiverged = pull?.everything === true && pull.cursor === null && seen !== null;
-  const encoder = sessions.codecs.of(peer).speech(sessions.sha256);
+  const encoder = sessions.codecs.of(peer).encoder(sessions.sha256);
   const delta =
     isDiverged || (isOurs && pull === undefined) ? pushFor(store, sessions, seen) : null;
   if (delta !== null && lacks) out.mark('a call carried what the peer lacked');
@@ -73,7 +73,7 @@ export function receivePush(
   peer: string,
   json: Json,
 ): Answered {
-  const decoder = sessions.codecs.of(peer).listen(sessions.sha256);
+  const decoder = sessions.codecs.of(peer).decoder(sessions.sha256);
   const delta = decodeDelta(store.replica.schema, json, decoder);
   if (decoder.isLost) return RESEND;
   if (delta === undefined || delta.scan !== null) return REJECTED;
@@ -90,7 +90,7 @@ export function answerRequest(
   piggyback?: DeltaLimits,
 ): Answered {
   const codec = sessions.codecs.of(peer);
-  const decoder = codec.listen(sessions.sha256);
+  const decoder = codec.decoder(sessions.sha256);
   const request = decodeRequest(json, decoder);
   if (decoder.isLost) return RESEND;
   if (request === undefined) return REJECTED;
@@ -98,7 +98,7 @@ export function answerRequest(
   const served = piggyback === undefined ? request : { ...request, scan: null };
   const limits = piggyback === undefined ? usual : smaller(sessions.limits, piggyback);
   const delta = serve(store.snapshot, viewOf(store), served, limits);
-  const reply = encodeDelta(delta, codec.speech(sessions.sha256, decoder.named));
+  const reply = encodeDelta(delta, codec.encoder(sessions.sha256, decoder.named));
   // A passive node starts no rounds, so it repairs itself when it is called.
   const needsRepair = sessions.membership.isPassive && store.replica.pulls.get(peer)?.everything;
   const isBehind = needsRepair || !coversAll(vectorOf(store.replica), request.vector);
@@ -116,7 +116,7 @@ export function receiveResponse(
   json: Json,
 ): SyncResult {
   const codec = sessions.codecs.of(peer);
-  const decoder = codec.listen(sessions.sha256);
+  const decoder = codec.decoder(sessions.sha256);
   const delta = wantsInFull(json) ? undefined : decodeDelta(store.replica.schema, json, decoder);
   if (wantsInFull(json) || decoder.isLost) {
     out.mark('a vector had to be said in full again');

@@ -7,7 +7,14 @@ import type { Json } from '../lib/json.ts';
 import { Client } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { PRIMITIVES, type Rig } from '../testing/rig.ts';
-import { IN_FULL, meantBy, nameOf, PATIENCE, VectorCodec, VectorCodecs } from './vector-codec.ts';
+import {
+  IN_FULL,
+  MAX_RESENDS,
+  meantBy,
+  nameOf,
+  VectorCodec,
+  VectorCodecs,
+} from './vector-codec.ts';
 
 const { sha256 } = PRIMITIVES;
 
@@ -23,8 +30,8 @@ function sent(json: Json): Json {
 /** Two nodes that have said this to each other, both ways. */
 function acquainted(vector: VersionVector): { a: VectorCodec; b: VectorCodec } {
   const [a, b] = [new VectorCodec(), new VectorCodec()];
-  b.listen(sha256).hear(sent(a.speech(sha256).say(vector)));
-  a.listen(sha256).hear(sent(b.speech(sha256).say(vector)));
+  b.decoder(sha256).hear(sent(a.encoder(sha256).say(vector)));
+  a.decoder(sha256).hear(sent(b.encoder(sha256).say(vector)));
   return { a, b };
 }
 
@@ -49,11 +56,11 @@ test('what names no vector, or not as a vector is named, is not understood', () 
     },
   ];
   for (const json of malformed) {
-    const listener = b.listen(sha256);
+    const listener = b.decoder(sha256);
     assert.is(listener.hear(json), undefined, JSON.stringify(json));
     assert.not(listener.isLost);
   }
-  const listener = b.listen(sha256);
+  const listener = b.decoder(sha256);
   assert.is(listener.hear({ same: 'x'.repeat(22), but: [] }), undefined);
   assert.ok(listener.isLost);
 });
@@ -61,13 +68,13 @@ test('what names no vector, or not as a vector is named, is not understood', () 
 test('a few entries are said in full, and many by a name and what is different', () => {
   const vector = vectorOfSize(500);
   const { a, b } = acquainted(vector);
-  assert.equal(a.speech(sha256).say(vectorOfSize(4)), vectorToJson(vectorOfSize(4)));
+  assert.equal(a.encoder(sha256).say(vectorOfSize(4)), vectorToJson(vectorOfSize(4)));
   const { 'n1007.b': _, ...rest } = Object.fromEntries(vector);
   const later = new Map([...Object.entries(rest), ['n1003.b', 9], ['z.b', 1]] as [
     string,
     number,
   ][]);
-  const said = a.speech(sha256).say(later);
+  const said = a.encoder(sha256).say(later);
   assert.equal(said, {
     same: nameOf(vector, sha256),
     but: [
@@ -76,17 +83,17 @@ test('a few entries are said in full, and many by a name and what is different',
       ['z.b', 1],
     ],
   });
-  assert.ok(sameVector(b.listen(sha256).hear(sent(said))!, later));
+  assert.ok(sameVector(b.decoder(sha256).hear(sent(said))!, later));
   assert.is(meantBy(said), later);
 });
 
 test('an answer builds only upon what the ask has named', () => {
   const vector = vectorOfSize(100);
   const { a, b } = acquainted(vector);
-  assert.ok(Array.isArray(b.speech(sha256, new Set()).say(vector)));
-  const listener = b.listen(sha256);
-  listener.mention(a.speech(sha256).knows);
-  assert.equal(b.speech(sha256, listener.named).say(vector), {
+  assert.ok(Array.isArray(b.encoder(sha256, new Set()).say(vector)));
+  const listener = b.decoder(sha256);
+  listener.mention(a.encoder(sha256).knows);
+  assert.equal(b.encoder(sha256, listener.named).say(vector), {
     same: nameOf(vector, sha256),
     but: [],
   });
@@ -94,16 +101,16 @@ test('an answer builds only upon what the ask has named', () => {
 
 test('whoever says it in full again and again is left alone', () => {
   const { a } = acquainted(vectorOfSize(10));
-  for (let i = 0; i < PATIENCE; i++) assert.ok(a.forget());
+  for (let i = 0; i < MAX_RESENDS; i++) assert.ok(a.forget());
   assert.not(a.forget());
-  assert.ok(Array.isArray(a.speech(sha256).say(vectorOfSize(10))));
+  assert.ok(Array.isArray(a.encoder(sha256).say(vectorOfSize(10))));
   a.understood();
   assert.ok(a.forget());
 });
 
 test('a vector that what is said is built upon is not pushed out by what is remembered', () => {
   const vocabulary = new VectorCodec();
-  const listener = vocabulary.listen(sha256);
+  const listener = vocabulary.decoder(sha256);
   // Eight vectors that have nothing in common fill the memory; the oldest is the nearest.
   const vectors = Array.from({ length: 8 }, (_, i) => {
     const start = i === 0 ? 0 : i * 1000;
@@ -114,17 +121,17 @@ test('a vector that what is said is built upon is not pushed out by what is reme
   for (const vector of vectors) assert.ok(listener.hear(vectorToJson(vector)));
   const next = new Map(vectors[0]!);
   for (let n = 0; n < 30; n++) next.set(`o${n}.1`, 2);
-  for (let i = 0; i < 3; i++) assert.not(Array.isArray(vocabulary.speech(sha256).say(next)));
+  for (let i = 0; i < 3; i++) assert.not(Array.isArray(vocabulary.encoder(sha256).say(next)));
 });
 
 test('one vector that many peers know is held once', () => {
   const all = new VectorCodecs();
   const json = (): Json => sent(vectorToJson(vectorOfSize(50)));
-  const [one, two] = ['a', 'b'].map((peer) => all.of(peer).listen(sha256).hear(json()));
+  const [one, two] = ['a', 'b'].map((peer) => all.of(peer).decoder(sha256).hear(json()));
   assert.is(one, two);
   all.keep(new Map([['b', true]]));
-  assert.equal(all.of('a').speech(sha256).knows, []);
-  assert.is(all.of('b').speech(sha256).knows.length, 1);
+  assert.equal(all.of('a').encoder(sha256).knows, []);
+  assert.is(all.of('b').encoder(sha256).knows.length, 1);
 });
 
 test('what is understood is what was meant, whatever was said before, or it is said again', () => {
@@ -140,13 +147,13 @@ test('what is understood is what was meant, whatever was said before, or it is s
         for (const [n, seq] of writes) next.set(`n${1000 + n}.b`, seq + 1);
         vector = next;
         if (isLost) hearer.forget();
-        const listener = hearer.listen(sha256);
-        const heard = listener.hear(sent(speaker.speech(sha256).say(vector)));
+        const listener = hearer.decoder(sha256);
+        const heard = listener.hear(sent(speaker.encoder(sha256).say(vector)));
         assert.is(heard === undefined, listener.isLost);
         if (heard !== undefined) assert.ok(sameVector(heard, vector));
         else {
           speaker.forget();
-          const again = hearer.listen(sha256).hear(sent(speaker.speech(sha256).say(vector)));
+          const again = hearer.decoder(sha256).hear(sent(speaker.encoder(sha256).say(vector)));
           assert.ok(sameVector(again!, vector));
         }
       }
@@ -251,7 +258,7 @@ test('a peer that was started again is told in full what it has forgotten, and a
 test('a peer that always wants it in full is left alone, and the log names it', () => {
   const cluster = new Cluster(['a', 'b']);
   const rig = cluster.rig('a');
-  for (let i = 0; i <= PATIENCE; i++)
+  for (let i = 0; i <= MAX_RESENDS; i++)
     rig.submit({ kind: 'sync-response', from: 'b', page: IN_FULL });
   assert.ok(rig.logs.some(({ message }) => message === 'unexpected sync message from peer'));
   cluster.run(4);

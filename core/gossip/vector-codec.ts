@@ -34,7 +34,7 @@ const REMEMBERED = 8;
  * Consecutive cache resets before we back off from a peer. After a restart, every exchange in
  * flight may cause one.
  */
-export const PATIENCE = 32;
+export const MAX_RESENDS = 32;
 const NAME_BYTES = 16;
 const NAME = /^[A-Za-z0-9_-]{22}$/;
 
@@ -53,14 +53,14 @@ interface Known {
 
 /** Memoized names, diffs and decoded vectors. */
 const NAMES = new WeakMap<VersionVector, string>();
-const SAID = new WeakMap<VersionVector, WeakMap<VersionVector, But | undefined>>();
+const SAID = new WeakMap<VersionVector, WeakMap<VersionVector, Diff | undefined>>();
 const HEARD = new WeakMap<
   VersionVector,
   { readonly text: string; readonly vector: VersionVector }
 >();
 const MEANT = new WeakMap<object, VersionVector>();
 
-type But = readonly Difference[];
+type Diff = readonly Difference[];
 
 /** The name of a vector: 128 bits of SHA-256 over its wire form, in base64url. */
 export function nameOf(vector: VersionVector, sha256: Sha256): string {
@@ -98,13 +98,13 @@ export class VectorCodec {
   }
 
   /** An encoder for one message. Its bases are `names`, or else all that the peer has cached. */
-  speech(sha256: Sha256, names?: ReadonlySet<string>): VectorEncoder {
+  encoder(sha256: Sha256, names?: ReadonlySet<string>): VectorEncoder {
     const isUsable = (name: string, { isShared }: Known): boolean => names?.has(name) ?? isShared;
     const say = (vector: VersionVector): Json => this.#say(vector, sha256, isUsable);
     return { say, knows: [...this.#known.keys()] };
   }
 
-  listen(sha256: Sha256): Listener {
+  decoder(sha256: Sha256): Listener {
     const named = new Set<string>();
     const listener = {
       isLost: false,
@@ -133,7 +133,7 @@ export class VectorCodec {
   /** Clears the cache after either side missed a base. Returns false if that keeps happening. */
   forget(): boolean {
     this.#known.clear();
-    return ++this.#losses <= PATIENCE;
+    return ++this.#losses <= MAX_RESENDS;
   }
 
   #say(
@@ -143,7 +143,7 @@ export class VectorCodec {
   ): Json {
     if (vector.size <= FEW) return vectorToJson(vector);
     const most = Math.max(TOO_MANY, vector.size >> 2);
-    let best: { readonly same: string; readonly but: But } | undefined;
+    let best: { readonly same: string; readonly but: Diff } | undefined;
     for (const [name, known] of [...this.#known].reverse()) {
       if (best !== undefined && best.but.length <= FEW) break;
       const but = isUsable(name, known) ? butOf(vector, known.vector, most) : undefined;
@@ -230,7 +230,7 @@ export class VectorCodecs {
   }
 }
 
-function butOf(vector: VersionVector, base: VersionVector, most: number): But | undefined {
+function butOf(vector: VersionVector, base: VersionVector, most: number): Diff | undefined {
   let said = SAID.get(vector);
   if (said === undefined) SAID.set(vector, (said = new WeakMap()));
   if (said.has(base)) return said.get(base);
@@ -240,7 +240,7 @@ function butOf(vector: VersionVector, base: VersionVector, most: number): But | 
 }
 
 /** Applies a diff. A repeated message yields the same object, which makes comparisons cheap. */
-function heardBefore(base: VersionVector, but: But): VersionVector {
+function heardBefore(base: VersionVector, but: Diff): VersionVector {
   if (but.length === 0) return base;
   const text = JSON.stringify(but);
   const heard = HEARD.get(base);
@@ -250,7 +250,7 @@ function heardBefore(base: VersionVector, but: But): VersionVector {
   return vector;
 }
 
-function readRelative(json: unknown): { readonly same: string; readonly but: But } | undefined {
+function readRelative(json: unknown): { readonly same: string; readonly but: Diff } | undefined {
   if (typeof json !== 'object' || json === null || Object.keys(json).length !== 2) return undefined;
   const { same, but } = json as { readonly same?: unknown; readonly but?: unknown };
   if (typeof same !== 'string' || !NAME.test(same)) return undefined;

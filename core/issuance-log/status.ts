@@ -39,14 +39,14 @@ export interface LogStatus {
 const LOST = 'its database or its log-votes file is out of date';
 
 export function logStatus(tx: Transaction): Result<LogStatus> {
-  const [keeper, { unready }] = [logOf(tx.node), tx];
-  if (keeper === undefined)
+  const [logReplica, { unready }] = [logOf(tx.node), tx];
+  if (logReplica === undefined)
     return refusal('not_enabled', 'the issuance log is not enabled', 'set [mtc] enabled = true');
-  const { log } = keeper;
+  const { log } = logReplica;
   if (log.durable === undefined)
     return refusal('unavailable', 'this node is starting', 'retry in a moment');
   const waiting = countWaiting(tx, log);
-  const voters = log.slot!.votes.voters.map((node) => voterOf(keeper, node, unready));
+  const voters = log.slot!.votes.voters.map((node) => voterOf(logReplica, node, unready));
   return done({
     size: log.size,
     waiting,
@@ -58,10 +58,10 @@ export function logStatus(tx: Transaction): Result<LogStatus> {
 
 /** Why the log is stalled, judging without a database read; undefined if it is not. */
 export function stoppedLog(node: Context): string | undefined {
-  const [keeper, { unready }] = [logOf(node), node];
-  if (keeper?.log.durable === undefined) return undefined;
-  const { voters } = keeper.log.slot!.votes;
-  return reasonToStop(voters.map((node) => voterOf(keeper, node, unready))) ?? undefined;
+  const [logReplica, { unready }] = [logOf(node), node];
+  if (logReplica?.log.durable === undefined) return undefined;
+  const { voters } = logReplica.log.slot!.votes;
+  return reasonToStop(voters.map((node) => voterOf(logReplica, node, unready))) ?? undefined;
 }
 
 /** The backlog can contain entries that are already logged, so check the first ones. */

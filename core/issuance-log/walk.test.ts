@@ -20,7 +20,7 @@ function restarted(before: Rig, afterMs = 1000, voteFile = before.voteFile ?? ''
   const { database, facts } = before;
   const rig = new Rig({
     node: 'a',
-    policy: { log: { ...LOG, voteFile: voteFile } },
+    policy: { log: { ...LOG, voteFile } },
     database,
     facts,
   });

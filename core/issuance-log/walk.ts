@@ -52,22 +52,22 @@ export function goOnFrom(tx: Transaction, log: IssuanceLog, fields: Fields | und
 }
 
 /** Starts the scan job; undefined if no scan is needed or one is already running. */
-export function beginWalk(log: IssuanceLog, chore: Page): (Page & { job: string }) | undefined {
+export function beginWalk(log: IssuanceLog, cursor: Page): (Page & { job: string }) | undefined {
   if (log.walkedTo !== undefined) return undefined;
   if (log.backlog.takeIncomplete()) log.news = [];
   else if (log.news.length === 0) return undefined;
   log.walkedTo = '';
-  return { ...chore, job: 'log-walk', afterId: '' };
+  return { ...cursor, job: 'log-walk', afterId: '' };
 }
 
 /** Scans one page. Returns the next one, if any. */
-export function walk(tx: Transaction, log: IssuanceLog, chore: Page): Page | undefined {
+export function walk(tx: Transaction, log: IssuanceLog, cursor: Page): Page | undefined {
   // This scan was started for a log that has since been disabled.
-  if (log.walkedTo !== chore.afterId) return undefined;
+  if (log.walkedTo !== cursor.afterId) return undefined;
   const isOfNews = log.news.length > 0;
-  log.walkedTo = isOfNews ? lookAtNews(tx, log) : lookAtAll(tx, log, chore.afterId);
-  if (log.walkedTo !== undefined) return { ...chore, afterId: log.walkedTo };
-  if (!isOfNews) log.walkedMs = chore.nowMs;
+  log.walkedTo = isOfNews ? lookAtNews(tx, log) : lookAtAll(tx, log, cursor.afterId);
+  if (log.walkedTo !== undefined) return { ...cursor, afterId: log.walkedTo };
+  if (!isOfNews) log.walkedMs = cursor.nowMs;
   noteKnown(tx, log);
   return undefined;
 }

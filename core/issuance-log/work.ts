@@ -27,16 +27,16 @@ import { goOnFrom } from './walk.ts';
  * node may serve, and so may vote. A read may restart the transaction, so each call does only one
  * step and changes memory only after its last read.
  */
-export function work(tx: Transaction, keeper: LogReplica, isReady: boolean): boolean {
-  const { log, cluster, node } = keeper;
+export function work(tx: Transaction, logReplica: LogReplica, isReady: boolean): boolean {
+  const { log, cluster, node } = logReplica;
   const { monoMs } = tx.now;
-  if (log.durable === undefined) begin(tx, keeper);
+  if (log.durable === undefined) begin(tx, logReplica);
   else if (log.isDoubted) forget(tx, log, node);
-  else if (isLeftAlone(keeper)) advance(tx, log, { kind: 'left' });
+  else if (isLeftAlone(logReplica)) advance(tx, log, { kind: 'left' });
   else if (log.isUnsigned && monoMs >= log.signMonoMs) sign(tx, log);
   else if (cluster !== undefined && log.inquiry === undefined && monoMs >= log.askMonoMs) {
     inquire(tx, cluster, log);
-  } else if (isReady && monoMs >= log.writeMonoMs && log.isWanting) write(tx, keeper);
+  } else if (isReady && monoMs >= log.writeMonoMs && log.isWanting) write(tx, logReplica);
   else {
     log.planNext(cluster !== undefined, isReady ? monoMs : monoMs + LIMITS.logRetryMs);
     return false;
@@ -69,15 +69,15 @@ function begin(tx: Transaction, { log, node, cluster }: LogReplica): void {
   if (isLost && cluster === undefined) {
     // Write nothing, so that restoring the latest database and vote file resumes the log.
     log.begin(node, { ...durable, votes: forgetful(durable.votes) }, log.signed);
-    standStill(tx, log);
+    reportStall(tx, log);
   } else if (isLost) forget(tx, log, node);
   // The log was founded with another database, and only that one knows its contents.
-  else if (cluster === undefined && !durable.votes.voters.includes(node)) standStill(tx, log);
+  else if (cluster === undefined && !durable.votes.voters.includes(node)) reportStall(tx, log);
   else if (isFarBehind(durable, log.policy.voteFile)) save(tx, log, durable);
 }
 
 /** Entries that were signed since are lost, and cannot be reconstructed. */
-function standStill(tx: Transaction, { size }: IssuanceLog): void {
+function reportStall(tx: Transaction, { size }: IssuanceLog): void {
   const message =
     'issuance log stalled: the database is older than the log, ' +
     'or log-votes does not match it; restore the latest copy of both, or start a new log';
@@ -113,7 +113,7 @@ function forget(tx: Transaction, log: IssuanceLog, node: string): void {
     );
     return;
   }
-  standStill(tx, log);
+  reportStall(tx, log);
 }
 
 /** Proposes the next batch, or starts recovery if this voter has lost its votes. */

@@ -130,8 +130,8 @@ function write(slot: WriteSlot, ballot: Ballot, wish: Batch): Stepped {
   const { node, votes, asking } = slot;
   if (!votes.voters.includes(node) || !remembers(votes)) return [slot, []];
   const under = asking?.question;
-  const isUnderWay = under && under.kind !== 'recall' && under.ballot.epoch === ballot.epoch;
-  if (isUnderWay) return [slot, questions(slot)];
+  const isInProgress = under && under.kind !== 'recall' && under.ballot.epoch === ballot.epoch;
+  if (isInProgress) return [slot, questions(slot)];
   if (!isBelow(votes.promised, ballot)) return outvoted(slot, votes.promised!);
   return ask(slot, { kind: 'promise', place: votes.place, ballot }, wish);
 }

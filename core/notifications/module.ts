@@ -3,12 +3,12 @@
 import type { Module } from '../contract/akamu.ts';
 import { dueNotices } from './due.ts';
 import { NOTICE, noteNotices } from './sent.ts';
-import { JOBS_LEASE, takeDuty } from './singleton.ts';
+import { acquireJobsLease, JOBS_LEASE } from './singleton.ts';
 
 export const notifications = {
   kinds: [NOTICE],
   commands: {
-    'take-duty': { run: takeDuty, runsUnready: true },
+    'take-duty': { run: acquireJobsLease, runsUnready: true },
     'due-notices': { run: dueNotices, runsUnready: true },
     'note-notices': { run: noteNotices },
   },

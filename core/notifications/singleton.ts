@@ -8,7 +8,7 @@ import { done } from '../runtime/result.ts';
 
 export const JOBS_LEASE = 'duty';
 
-export function takeDuty(tx: Transaction) {
+export function acquireJobsLease(tx: Transaction) {
   const outcome = tx.unready === undefined ? acquire(tx, JOBS_LEASE) : 'not held';
   if (outcome === 'taken over')
     tx.log('info', 'cluster', 'acquired the lease for cluster-wide jobs');

@@ -56,7 +56,7 @@ export interface ProblemExtras {
   /** Which peers must be synced with before this error is sent; see `coverageOf`. */
   readonly asks?: Coverage | 'nobody';
   /** Only the object's creator can confirm this error. */
-  readonly isForMaker?: boolean;
+  readonly isForCreator?: boolean;
 }
 
 /** For errors that may be due to a recent write on another node, even one that just crashed. */

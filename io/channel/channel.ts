@@ -144,11 +144,11 @@ export interface Channel {
   openFastAnswer(sent: Sent, header: string | undefined, body: Uint8Array): Promise<Content>;
 
   /** Starts a handshake: builds the body for POST …/admin/gossip/identity at `url`. */
-  introduce(url: string): Introduction;
+  introduce(url: string): Handshake;
   /** Verifies a handshake request and builds the response. */
-  answerIntroduction(body: Uint8Array): AnsweredIntroduction;
+  answerHandshake(body: Uint8Array): AnsweredHandshake;
   /** Verifies a handshake response and returns the responder's descriptor. */
-  concludeIntroduction(introduction: Introduction, body: Uint8Array): NodeDescriptor;
+  concludeHandshake(introduction: Handshake, body: Uint8Array): NodeDescriptor;
 
   /**
    * Rotates this node's keys. They must already be durable, because peers will learn them. Messages
@@ -162,7 +162,7 @@ export interface Channel {
 }
 
 /** The result of handling a peer's handshake request. */
-export interface AnsweredIntroduction {
+export interface AnsweredHandshake {
   /** The caller's descriptor. */
   readonly descriptor: NodeDescriptor;
   /** Ignore `descriptor`: we know a newer one, which the response shows to the caller. */
@@ -172,6 +172,6 @@ export interface AnsweredIntroduction {
 }
 
 /** An outgoing handshake. It accepts one response. */
-export interface Introduction {
+export interface Handshake {
   readonly body: Uint8Array;
 }

@@ -18,35 +18,31 @@ import { refuse } from './refusal.ts';
 import { bodyHash } from './sealed-messages.ts';
 
 /** Maximum size of a handshake body. A descriptor takes about 2,400 bytes. */
-export const MAX_INTRODUCTION_BYTES = 8_192;
+export const MAX_HANDSHAKE_BYTES = 8_192;
 
-const DESCRIPTOR_BOUNDS = { size: MAX_INTRODUCTION_BYTES, depth: 2 };
+const DESCRIPTOR_BOUNDS = { size: MAX_HANDSHAKE_BYTES, depth: 2 };
 const VERSION = 2;
 const CHALLENGE_BYTES = 32;
 const MEMBERS = 'challenge,descriptor,known,mac,version';
 
 /** Builds the request body. */
-export function requestIntroduction(key: Uint8Array, own: Hello): Uint8Array {
+export function requestHandshake(key: Uint8Array, own: Hello): Uint8Array {
   return bodyOf(key, 'request', own, toBase64Url(randomBytes(CHALLENGE_BYTES)));
 }
 
 /** Verifies and decodes a request. Fails with `identity`. */
-export function readIntroduction(key: Uint8Array, request: Uint8Array): Hello {
+export function readHandshake(key: Uint8Array, request: Uint8Array): Hello {
   return read(key, 'request', request);
 }
 
 /** Builds the response body for a verified request. */
-export function answerIntroduction(key: Uint8Array, own: Hello, request: Uint8Array): Uint8Array {
+export function answerHandshake(key: Uint8Array, own: Hello, request: Uint8Array): Uint8Array {
   // The hash of the request covers the caller's challenge.
   return bodyOf(key, 'answer', own, bodyHash(request));
 }
 
 /** Verifies a response. Fails with `identity`, or `unbound` if it belongs to another request. */
-export function concludeIntroduction(
-  key: Uint8Array,
-  request: Uint8Array,
-  answer: Uint8Array,
-): Hello {
+export function concludeHandshake(key: Uint8Array, request: Uint8Array, answer: Uint8Array): Hello {
   const { challenge, ...said } = read(key, 'answer', answer);
   if (challenge !== bodyHash(request)) refuse('unbound');
   return said;
@@ -106,7 +102,7 @@ function macOf(
 }
 
 function parse(body: Uint8Array): { readonly [member: string]: unknown } {
-  if (body.length > MAX_INTRODUCTION_BYTES) refuse('size', `${body.length} bytes`);
+  if (body.length > MAX_HANDSHAKE_BYTES) refuse('size', `${body.length} bytes`);
   try {
     const json: unknown = JSON.parse(fromUtf8(body) ?? '');
     if (typeof json === 'object' && json !== null) return json as { [member: string]: unknown };

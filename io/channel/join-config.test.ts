@@ -1,34 +1,42 @@
 import { randomBytes } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { answerEnquiry, concludeEnquiry, makeEnquiry, requireEnquiry } from './join-config.ts';
+import {
+  answerJoinRequest,
+  concludeJoinRequest,
+  makeJoinRequest,
+  requireJoinRequest,
+} from './join-config.ts';
 
 const [KEY, OTHER] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
 const TOLD = { settings: { eab: 'a secret of clients' } };
 
 test('what is told comes through, and nobody on the way can read it', () => {
-  const enquiry = makeEnquiry(KEY);
-  requireEnquiry(KEY, enquiry);
-  const answer = answerEnquiry(KEY, enquiry, TOLD);
+  const joinRequest = makeJoinRequest(KEY);
+  requireJoinRequest(KEY, joinRequest);
+  const answer = answerJoinRequest(KEY, joinRequest, TOLD);
   assert.not(Buffer.from(answer).includes('secret'));
-  assert.equal(concludeEnquiry(KEY, enquiry, answer), TOLD);
+  assert.equal(concludeJoinRequest(KEY, joinRequest, answer), TOLD);
 });
 
 test('a question without the key of the CA is refused, whatever its length', () => {
   const strangers = [0, 31, 32, 64, 65, 9_999].map((length) => new Uint8Array(randomBytes(length)));
-  const longer = new Uint8Array([...makeEnquiry(KEY), 0]);
-  for (const enquiry of [...strangers, makeEnquiry(OTHER), longer]) {
-    assert.throws(() => requireEnquiry(KEY, enquiry), /not created with this cluster's CA key/);
+  const longer = new Uint8Array([...makeJoinRequest(KEY), 0]);
+  for (const joinRequest of [...strangers, makeJoinRequest(OTHER), longer]) {
+    assert.throws(
+      () => requireJoinRequest(KEY, joinRequest),
+      /not created with this cluster's CA key/,
+    );
   }
 });
 
 test('an answer to another question, of another CA or with one bit changed is refused', () => {
-  const [enquiry, another] = [makeEnquiry(KEY), makeEnquiry(KEY)];
-  const answer = answerEnquiry(KEY, enquiry, TOLD);
+  const [joinRequest, another] = [makeJoinRequest(KEY), makeJoinRequest(KEY)];
+  const answer = answerJoinRequest(KEY, joinRequest, TOLD);
   const changed = answer.map((byte, at) => (at === 20 ? byte ^ 1 : byte));
-  assert.throws(() => concludeEnquiry(KEY, another, answer), /another request/);
-  assert.throws(() => concludeEnquiry(OTHER, enquiry, answer), /another request/);
-  assert.throws(() => concludeEnquiry(KEY, enquiry, changed), /another request/);
+  assert.throws(() => concludeJoinRequest(KEY, another, answer), /another request/);
+  assert.throws(() => concludeJoinRequest(OTHER, joinRequest, answer), /another request/);
+  assert.throws(() => concludeJoinRequest(KEY, joinRequest, changed), /another request/);
 });
 
 test.run();

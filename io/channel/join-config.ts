@@ -14,34 +14,34 @@ import { refuse } from './refusal.ts';
 const CHALLENGE_BYTES = 32;
 
 /** Builds the request body. */
-export function makeEnquiry(clusterSecret: Uint8Array): Uint8Array {
+export function makeJoinRequest(clusterSecret: Uint8Array): Uint8Array {
   const challenge = randomBytes(CHALLENGE_BYTES);
   return new Uint8Array(Buffer.concat([challenge, proofOf(clusterSecret, challenge)]));
 }
 
 /** Fails with `identity` unless the request was created with the CA key. */
-export function requireEnquiry(clusterSecret: Uint8Array, enquiry: Uint8Array): void {
-  const proof = proofOf(clusterSecret, enquiry.subarray(0, CHALLENGE_BYTES));
-  const isProven = equalBytes(enquiry.subarray(CHALLENGE_BYTES), proof);
+export function requireJoinRequest(clusterSecret: Uint8Array, joinRequest: Uint8Array): void {
+  const proof = proofOf(clusterSecret, joinRequest.subarray(0, CHALLENGE_BYTES));
+  const isProven = equalBytes(joinRequest.subarray(CHALLENGE_BYTES), proof);
   if (!isProven) refuse('identity', "it was not created with this cluster's CA key");
 }
 
-export function answerEnquiry(
+export function answerJoinRequest(
   clusterSecret: Uint8Array,
-  enquiry: Uint8Array,
+  joinRequest: Uint8Array,
   told: Json,
 ): Uint8Array {
   const text = toUtf8(JSON.stringify(told));
-  return seal(clusterKey(clusterSecret, 'settings'), contextOf(enquiry), text);
+  return seal(clusterKey(clusterSecret, 'settings'), contextOf(joinRequest), text);
 }
 
 /** Decrypts the response. Fails with `unbound` if it is for another request or cluster. */
-export function concludeEnquiry(
+export function concludeJoinRequest(
   clusterSecret: Uint8Array,
-  enquiry: Uint8Array,
+  joinRequest: Uint8Array,
   answer: Uint8Array,
 ): unknown {
-  const text = unseal(clusterKey(clusterSecret, 'settings'), contextOf(enquiry), answer);
+  const text = unseal(clusterKey(clusterSecret, 'settings'), contextOf(joinRequest), answer);
   return text === undefined ? refuse('unbound') : JSON.parse(fromUtf8(text) ?? 'null');
 }
 
@@ -50,6 +50,6 @@ function proofOf(clusterSecret: Uint8Array, challenge: Uint8Array): Uint8Array {
   return new Uint8Array(createHmac('sha256', key).update(challenge).digest());
 }
 
-function contextOf(enquiry: Uint8Array): string {
-  return `settings for ${toHex(enquiry)}`;
+function contextOf(joinRequest: Uint8Array): string {
+  return `settings for ${toHex(joinRequest)}`;
 }

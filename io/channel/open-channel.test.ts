@@ -18,9 +18,9 @@ import {
   pair,
   pairOfStrangers,
   refused,
-  STRANGER,
   sharedPair,
   throws,
+  UNIDENTIFIED,
 } from './testing/pair.ts';
 
 const PAGE = {
@@ -36,7 +36,7 @@ test('senders without a name, with a bad one, unknown and removed are told apart
   const { body } = await alice.sealAsk(bob.node, 1, null);
   await refused('header', () => bob.openAsk(undefined, body));
   await refused('header', () => bob.openAsk(`${alice.node} `, body));
-  await refused('sender', () => bob.openAsk(STRANGER.descriptor.node, body));
+  await refused('sender', () => bob.openAsk(UNIDENTIFIED.descriptor.node, body));
   bob.members([ALICE.descriptor], [ALICE.descriptor.node]);
   await refused('removed', () => bob.openAsk(alice.node, body));
   const { refused: counts } = bob.stats();
@@ -51,7 +51,7 @@ test('the first ask names no boot and is sent again with the one that the refusa
   await refused('boot', () => bob.openAsk(alice.node, body));
   assert.not(alice.heardBoot(bob.node, undefined));
   assert.not(alice.heardBoot(bob.node, 'nonsense'));
-  assert.not(alice.heardBoot(STRANGER.descriptor.node, bob.boot));
+  assert.not(alice.heardBoot(UNIDENTIFIED.descriptor.node, bob.boot));
   assert.ok(alice.heardBoot(bob.node, bob.boot));
   assert.not(alice.heardBoot(bob.node, bob.boot), 'no news the second time');
   const again = await alice.sealAsk(bob.node, 1, null);
@@ -196,11 +196,11 @@ test('an introduction tells of the new key, and one with the old key is outdated
   const before = bob.introduce('');
   await bob.renew(rotateKemKey(BOB, NOW));
   const wish = alice.introduce('');
-  const { body } = bob.answerIntroduction(wish.body);
-  const told = alice.concludeIntroduction(wish, body);
+  const { body } = bob.answerHandshake(wish.body);
+  const told = alice.concludeHandshake(wish, body);
   assert.equal(told, bob.descriptor);
   alice.members([told], []);
-  assert.ok(alice.answerIntroduction(before.body).isOutdated);
+  assert.ok(alice.answerHandshake(before.body).isOutdated);
 });
 
 test('what is under way when the channel is closed is refused, and so is what comes later', async () => {
@@ -227,9 +227,9 @@ test('bytes and messages are counted', async () => {
 test('a node that looks for itself at its URL and gets another key meanwhile refuses nothing', async () => {
   const [, bob] = await pair();
   const introduction = bob.introduce(BOB.descriptor.url);
-  const { body } = bob.answerIntroduction(introduction.body);
+  const { body } = bob.answerHandshake(introduction.body);
   await bob.renew(rotateKemKey(BOB, NOW + 1));
-  assert.is(bob.concludeIntroduction(introduction, body).node, bob.node);
+  assert.is(bob.concludeHandshake(introduction, body).node, bob.node);
   assert.is(bob.stats().refused.identity, 0);
 });
 

@@ -12,7 +12,7 @@ import { readDescriptor } from '../identity/descriptor.ts';
 import { NODE_ID } from '../identity/node-id.ts';
 import type { NodeKeys } from '../identity/node-keys.ts';
 import {
-  type AnsweredIntroduction,
+  type AnsweredHandshake,
   type Asked,
   type Channel,
   type ChannelLimits,
@@ -22,7 +22,7 @@ import {
   type FastAsked,
   type FastCall,
   type Forged,
-  type Introduction,
+  type Handshake,
   type Sent,
 } from './channel.ts';
 import {
@@ -39,10 +39,10 @@ import {
 import { contentOf, readFastCall } from './fast-call.ts';
 import { FastChannel, openFastAnswer, type Pending, sealFastAnswer } from './fast-channel.ts';
 import {
-  answerIntroduction,
-  concludeIntroduction,
-  readIntroduction,
-  requestIntroduction,
+  answerHandshake,
+  concludeHandshake,
+  readHandshake,
+  requestHandshake,
 } from './handshake.ts';
 import { ChannelRefusal, REFUSAL_NAMES, type RefusalName, refuse } from './refusal.ts';
 import { bodyHash, type Incoming, type MessageKind } from './sealed-messages.ts';
@@ -77,7 +77,7 @@ class ThreadedChannel implements Channel {
   readonly #askedOf = new WeakMap<Asked, { readonly hash: string; readonly boot: string }>();
   readonly #dueFast = new WeakMap<Sent | FastAsked, Pending>();
   /** Handshakes in progress, with their URL and what this node sent. */
-  readonly #introductions = new WeakMap<Introduction, readonly [string, Hello]>();
+  readonly #introductions = new WeakMap<Handshake, readonly [string, Hello]>();
   readonly #counts = { sealed: 0, opened: 0, bytesOut: 0, bytesIn: 0 };
   readonly #refused: { [name in RefusalName]: number };
 
@@ -222,27 +222,27 @@ class ThreadedChannel implements Channel {
     });
   }
 
-  introduce(url: string): Introduction {
+  introduce(url: string): Handshake {
     const own = this.#admission.hello(url);
-    const introduction = { body: requestIntroduction(this.#identityKey, own) };
+    const introduction = { body: requestHandshake(this.#identityKey, own) };
     this.#introductions.set(introduction, [url, own]);
     return introduction;
   }
 
-  answerIntroduction(body: Uint8Array): AnsweredIntroduction {
+  answerHandshake(body: Uint8Array): AnsweredHandshake {
     return this.#countedNow(() => {
-      const theirs = readIntroduction(this.#identityKey, body);
+      const theirs = readHandshake(this.#identityKey, body);
       const own = this.#admission.answer(theirs);
-      const answer = answerIntroduction(this.#identityKey, own, body);
+      const answer = answerHandshake(this.#identityKey, own, body);
       return { descriptor: theirs.descriptor, isOutdated: own.known !== null, body: answer };
     });
   }
 
-  concludeIntroduction(introduction: Introduction, body: Uint8Array): NodeDescriptor {
+  concludeHandshake(introduction: Handshake, body: Uint8Array): NodeDescriptor {
     return this.#countedNow(() => {
       const [url, own] =
         this.#introductions.get(introduction) ?? refuse('unbound', 'it was already answered');
-      const said = concludeIntroduction(this.#identityKey, introduction.body, body);
+      const said = concludeHandshake(this.#identityKey, introduction.body, body);
       this.#introductions.delete(introduction);
       if (this.#admission.conclude(url, own, said)) return said.descriptor;
       return refuse('identity', `node ${said.descriptor.node} has sent a newer descriptor`);

@@ -10,7 +10,7 @@ import type { Task, TaskResult, WorkerStart } from './sealing-worker.ts';
 export const MAX_WAITING = 1_024;
 
 /** How long `close` waits for the thread to exit before terminating it. */
-const PATIENCE_MS = 5_000;
+const TIMEOUT_MS = 5_000;
 
 /** Control tasks, which are exempt from the queue limit. */
 const OWN_TASKS: readonly Task[0][] = ['members', 'keys'];
@@ -71,7 +71,7 @@ export class SealingThread {
     this.#lose('it was closed');
     Atomics.store(this.#closed, 0, 1);
     this.#worker.postMessage(['close'] satisfies Task);
-    const timer = setTimeout(() => void this.#worker.terminate(), PATIENCE_MS);
+    const timer = setTimeout(() => void this.#worker.terminate(), TIMEOUT_MS);
     await this.#ended;
     clearTimeout(timer);
   }

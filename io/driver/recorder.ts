@@ -31,18 +31,18 @@ export interface RecorderOptions {
 
 const MAX_BYTES = 256 * 1024 * 1024;
 /** Recordings kept per directory, including the new one. The oldest are deleted. */
-const MAX_CAPSULES = 8;
+const MAX_RECORDINGS = 8;
 const NAME = /^\d{8}T\d{6}Z-[0-9a-f]+\.capsule$/;
 
 /** The part of a node that the driver uses. */
-export type Door = Pick<Node, 'step'>;
+export type Steppable = Pick<Node, 'step'>;
 
 /** Creates a node. Steps made through the returned `door` are recorded. */
 export function recordedNode(
   options: NodeOptions,
   recorder: RecorderOptions,
   nowMs: number,
-): { readonly node: Node; readonly door: Door } {
+): { readonly node: Node; readonly door: Steppable } {
   const file = open(recorder, nowMs);
   if (file === undefined) {
     const node = new Node(options);
@@ -56,7 +56,7 @@ export function recordedNode(
 }
 
 function record(
-  file: CapsuleFile,
+  file: RecordingFile,
   node: Node,
   keyed: Uint8Array[],
   now: Now,
@@ -98,14 +98,14 @@ function listening(primitives: Primitives, keyed: Uint8Array[]): Primitives {
   };
 }
 
-function open(options: RecorderOptions, nowMs: number): CapsuleFile | undefined {
+function open(options: RecorderOptions, nowMs: number): RecordingFile | undefined {
   const { dir, name, log, maxBytes = MAX_BYTES } = options;
   const moment = new Date(nowMs).toISOString().replace(/[-:]|\.\d+/g, '');
   const path = join(dir, `${moment}-${name}.capsule`);
   try {
     mkdirSync(dir, { recursive: true, mode: 0o700 });
-    for (const old of capsulesIn(dir).slice(0, 1 - MAX_CAPSULES)) unlinkSync(join(dir, old));
-    const file = new CapsuleFile(openSync(path, 'wx', 0o600), maxBytes, (reason) => {
+    for (const old of recordingsIn(dir).slice(0, 1 - MAX_RECORDINGS)) unlinkSync(join(dir, old));
+    const file = new RecordingFile(openSync(path, 'wx', 0o600), maxBytes, (reason) => {
       log('recording ended', { file: path, reason });
     });
     log('recording', { file: path });
@@ -117,13 +117,13 @@ function open(options: RecorderOptions, nowMs: number): CapsuleFile | undefined 
 }
 
 /** File names of the recordings, oldest first. */
-function capsulesIn(dir: string): string[] {
+function recordingsIn(dir: string): string[] {
   return readdirSync(dir)
     .filter((name) => NAME.test(name))
     .sort();
 }
 
-class CapsuleFile {
+class RecordingFile {
   readonly #maxBytes: number;
   readonly #ended: (reason: string) => void;
   #descriptor: number | undefined;

@@ -15,10 +15,10 @@ import type { Input } from '../../core/modules.ts';
 export const RECORDING_FORMAT = 1;
 
 /** A node's options without the primitives, and with empty keys. */
-export type Making = Omit<NodeOptions, 'primitives'>;
+export type RecordedOptions = Omit<NodeOptions, 'primitives'>;
 
 export type RecordingLine =
-  | { readonly line: 'node'; readonly format: number; readonly making: Making }
+  | { readonly line: 'node'; readonly format: number; readonly making: RecordedOptions }
   | { readonly line: 'input'; readonly now: Now; readonly input: Input }
   | {
       readonly line: 'done';
@@ -50,7 +50,12 @@ export function readRecordingLine(text: string): RecordingLine {
 }
 
 /** The options of a node without its keys; their names and lengths stay. */
-export function withoutKeys({ nonces, policy, replica, ...rest }: Making): Making {
+export function withoutKeys({
+  nonces,
+  policy,
+  replica,
+  ...rest
+}: RecordedOptions): RecordedOptions {
   // Callers may pass a whole ReplicaState. Its schema is code, and the Node supplies its own.
   const { schema: _, ...stored } = replica as ReplicaState;
   return {
@@ -80,7 +85,7 @@ export function digestEffects(effects: readonly Effect[]): string {
   return hash.digest('hex').slice(0, 16);
 }
 
-function withoutSecrets<P extends Making['policy']>(policy: P): P {
+function withoutSecrets<P extends RecordedOptions['policy']>(policy: P): P {
   const eabKeys = new Map([...policy.eabKeys.keys()].map((kid) => [kid, new Uint8Array()]));
   return { ...policy, eabKeys };
 }

@@ -80,7 +80,7 @@ export const RECALL_ROUTES: readonly Route[] = [
 
 const UNKNOWN = refusal('not_found', 'recall not found', 'check the name with: akamu recall list');
 /** Whoever ends one waits for so long; of more certificates the node goes on by itself. */
-const PATIENCE_MS = 2_000;
+const TIMEOUT_MS = 2_000;
 /** After each page, in terms of what it took: clients want something of the node too. */
 const PAUSES = 1;
 
@@ -94,7 +94,7 @@ interface Ended {
 async function end(asked: Asked<'recall'>): Promise<Result | undefined> {
   const { recall } = asked.params;
   if (!(await isRecall(asked.server.reader, recall))) return UNKNOWN;
-  const { answer, changed, next } = await endFrom(asked, undefined, PATIENCE_MS);
+  const { answer, changed, next } = await endFrom(asked, undefined, TIMEOUT_MS);
   if (!answer?.ok) return answer;
   // Should it fail or the node die, the one on duty finishes it (server/jobs/recalls.ts).
   if (next !== undefined) void endFrom(asked, next).catch(() => {});

@@ -27,7 +27,7 @@ function openssl(...parameters: readonly string[]): { ok: boolean; output: strin
 const CA = ['basicConstraints=critical,CA:TRUE', 'keyUsage=critical,keyCertSign,cRLSign'];
 const IDS = ['subjectKeyIdentifier=hash', 'authorityKeyIdentifier=keyid'];
 
-interface Making {
+interface RecordedOptions {
   /** Whose key signs; absent for a root. */
   readonly by?: string;
   readonly curve?: string;
@@ -39,7 +39,7 @@ interface Making {
 }
 
 /** Makes NAME.pem and, unless it has one, NAME.key; its PEM. */
-function make(name: string, making: Making = {}): string {
+function make(name: string, making: RecordedOptions = {}): string {
   const { by, curve = 'prime256v1', key = `${name}.key`, days = 1000, more = [] } = making;
   if (making.key === undefined)
     openssl('ecparam', '-name', curve, '-genkey', '-noout', '-out', key);

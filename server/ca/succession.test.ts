@@ -93,7 +93,9 @@ test('an heir issues once all nodes have heard of it; addresses without an id st
   if (!read.ok) throw new Error('the defaults are no configuration');
   const idsAt = (nowMs: number): string[] => {
     const { cas } = policyOf(read.config, new Map([['default', ca]]), nowMs);
-    return cas.map(({ id, heirOf }) => `${id}${heirOf === undefined ? '' : ` of ${heirOf}`}`);
+    return cas.map(
+      ({ id, successorOf }) => `${id}${successorOf === undefined ? '' : ` of ${successorOf}`}`,
+    );
   };
   const heir = `${ca.heirs[0]!.id} of default`;
   assert.equal(idsAt(NOW_MS + 60_000), ['default', heir]);

@@ -47,8 +47,8 @@ export async function joinCluster(values: OptionValues, context: Context): Promi
   const obstacle = file.obstacle();
   if (obstacle) throw new OperatorError(obstacle);
   // Loaded here: its HTTP client takes longer to load than other commands need in all.
-  const { enquire } = await import('../peer/join-config.ts');
-  const { told, ...way } = await enquire(url, clusterSecret(url));
+  const { fetchJoinConfig } = await import('../peer/join-config.ts');
+  const { told, ...way } = await fetchJoinConfig(url, clusterSecret(url));
   if (told) requireFiles(url, told);
   const text = joinedConfig(told ?? UNKNOWN, way);
   const read = readConfig(text, file.path, 'none');

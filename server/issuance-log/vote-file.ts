@@ -105,7 +105,7 @@ export function withVotes(
   if (log === undefined) return policy;
   try {
     const voteFile = node.logKey?.voteFile();
-    return voteFile === undefined ? policy : { ...rest, log: { ...log, voteFile: voteFile } };
+    return voteFile === undefined ? policy : { ...rest, log: { ...log, voteFile } };
   } catch (error) {
     // What that puts in force has to come after this.
     setImmediate(() => node.logFailed(error));

@@ -45,7 +45,7 @@ interface Patience {
 
 /** What the node on duty tells, and what each node tells of itself. */
 export function noticeTasks(options: NoticeOptions): readonly Task[] {
-  const desk = new NoticeDesk(options);
+  const desk = new NotificationService(options);
   const common = {
     what: 'send notifications',
     isWanted: async () => waysOf(options.config().notices).length > 0,
@@ -56,7 +56,7 @@ export function noticeTasks(options: NoticeOptions): readonly Task[] {
   ];
 }
 
-class NoticeDesk {
+class NotificationService {
   readonly #options: NoticeOptions;
   readonly #sinceMs: number;
   /** Since when the issuance log stands still. */

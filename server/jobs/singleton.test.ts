@@ -11,7 +11,7 @@ import type { OpenedCa } from '../ca/ca.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import { until } from '../testing/member.ts';
 import { endingCas, memberAlerts } from './alerts.ts';
-import { watchDuty } from './singleton.ts';
+import { runSingletonJobs } from './singleton.ts';
 
 /** A node whose core answers so. */
 function nodeOf(answers: (command: Command) => { readonly [name: string]: Json }): OperatorSide {
@@ -25,7 +25,7 @@ test('only who is on duty does what is done once; a task that fails keeps no oth
   const done: string[] = [];
   let isOurs = false;
   const isWanted = async (): Promise<boolean> => true;
-  const stop = watchDuty(
+  const stop = runSingletonJobs(
     () => nodeOf(() => ({ isOurs })),
     [
       { what: 'try', isWanted, run: () => Promise.reject(new Error('no luck')) },
@@ -68,7 +68,7 @@ test('a task that takes long is begun once, and keeps no other from being done',
     { what: 'take long', isWanted, run: long },
     { what: 'be quick', isWanted, run: async () => void done.push('quick') },
   ];
-  const stop = watchDuty(() => nodeOf(() => ({ isOurs: true })), tasks, log, 5);
+  const stop = runSingletonJobs(() => nodeOf(() => ({ isOurs: true })), tasks, log, 5);
   try {
     await until(() => done.length > 4, String);
     assert.is(done.filter((each) => each === 'long').length, 1);
@@ -96,7 +96,12 @@ test('a server that stops does not take the duty back that it has just left', as
     write: assert.unreachable,
   });
   const before = found;
-  const stop = watchDuty(() => node, [{ what: 'try', isWanted, run: async () => {} }], log, 5);
+  const stop = runSingletonJobs(
+    () => node,
+    [{ what: 'try', isWanted, run: async () => {} }],
+    log,
+    5,
+  );
   await until(() => found !== before, String);
   stop();
   found();
@@ -117,7 +122,7 @@ test('what a server cuts short as it stops is no failure', async () => {
     write: (line) => lines.push(line),
   });
   const task = { what: 'take long', isWanted: async () => true, run };
-  const stop = watchDuty(() => nodeOf(() => ({ isOurs: true })), [task], log, 5);
+  const stop = runSingletonJobs(() => nodeOf(() => ({ isOurs: true })), [task], log, 5);
   await until(() => cut !== undefined, String);
   stop();
   cut?.();
@@ -144,7 +149,7 @@ test('while there is nothing to do nobody asks who does it', async () => {
       write: assert.unreachable,
     },
   });
-  const stop = watchDuty(() => node, [{ what: 'do it', isWanted, run }], log, 5);
+  const stop = runSingletonJobs(() => node, [{ what: 'do it', isWanted, run }], log, 5);
   await until(() => looked > 4, String);
   stop();
   assert.is(asked, 0);

@@ -20,7 +20,7 @@ export interface Task {
 const EVERY_MS = 30_000;
 
 /** Works until the function is called that it returns. */
-export function watchDuty(
+export function runSingletonJobs(
   view: () => OperatorView,
   tasks: readonly Task[],
   log: Log,
@@ -36,7 +36,7 @@ export function watchDuty(
     try {
       const wanted = await wantedOf(tasks);
       if (isOver) return;
-      const isOurs = wanted.some(({ isOfEach }) => !isOfEach) && (await isOnDuty(node));
+      const isOurs = wanted.some(({ isOfEach }) => !isOfEach) && (await holdsJobsLease(node));
       if (isOver) return;
       const due = wanted.filter((task) => (isOurs || task.isOfEach) && !underWay.has(task));
       for (const task of due) {
@@ -66,7 +66,7 @@ async function wantedOf(tasks: readonly Task[]): Promise<readonly Task[]> {
   return tasks.filter((_, at) => wanted[at]);
 }
 
-async function isOnDuty(node: OperatorSide): Promise<boolean> {
+async function holdsJobsLease(node: OperatorSide): Promise<boolean> {
   const answer = await node.command({ kind: 'take-duty' });
   return answer?.ok === true && answer.value.isOurs;
 }

@@ -22,7 +22,7 @@ import {
   type Ports,
   type Watch,
 } from '../../io/driver/driver.ts';
-import { type Door, recordedNode } from '../../io/driver/recorder.ts';
+import { recordedNode, type Steppable } from '../../io/driver/recorder.ts';
 import { entropy, hostNow } from '../../io/host.ts';
 import type { Log, LogFields } from '../../io/log.ts';
 import { accountOf } from '../../io/operator-error.ts';
@@ -329,7 +329,7 @@ export class Engine {
     this.#running = { store, node, driver, membership, rotation };
   }
 
-  #makeNode(boot: string, options: NodeOptions): { readonly node: Node; readonly door: Door } {
+  #makeNode(boot: string, options: NodeOptions): { readonly node: Node; readonly door: Steppable } {
     const { recordDir: dir, log } = this.#options;
     if (dir === undefined) {
       const node = new Node(options);

@@ -138,7 +138,7 @@ function caPolicy(config: CaConfig, first: OpenedCa, authority: CertificateAutho
   const isRootInChain = rootPem !== undefined && chainPem.includes(rootPem);
   return {
     id,
-    ...(id !== config.id && { heirOf: config.id }),
+    ...(id !== config.id && { successorOf: config.id }),
     chainPem,
     fullChainPem: chainPem + (rootPem === undefined || isRootInChain ? '' : rootPem),
     rootPem: rootPem ?? chainPem,

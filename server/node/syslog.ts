@@ -77,8 +77,8 @@ export class Syslog implements AuditSink {
   /** Gives what waits a moment to go out. */
   async close(): Promise<void> {
     const endMs = performance.now() + CLOSE_MS;
-    const isUnderWay = (): boolean => this.#waiting.length > 0 && this.#pause === undefined;
-    while (isUnderWay() && performance.now() < endMs) await sleep(10);
+    const isInProgress = (): boolean => this.#waiting.length > 0 && this.#pause === undefined;
+    while (isInProgress() && performance.now() < endMs) await sleep(10);
     clearTimeout(this.#pause);
     const stream = this.#stream;
     this.#stream = undefined;

@@ -11,7 +11,7 @@ import { withMembers } from '../testing/members.ts';
 import { INTERVAL, relays, three } from '../testing/three-members.ts';
 
 const STATUSES = ['pending', 'ready', 'processing', 'valid'];
-const PATIENCE_MS = 40_000;
+const TIMEOUT_MS = 40_000;
 /** For ten flows, on a machine that has much else to do. */
 const FLOWS_MS = 60_000;
 /** Requests of clients that each node has got. */
@@ -29,7 +29,7 @@ class Tiny extends AcmeClient {
   }
 
   override async post(...[at, url, payload]: Parameters<AcmeClient['post']>): Promise<Reply> {
-    const endMs = performance.now() + PATIENCE_MS;
+    const endMs = performance.now() + TIMEOUT_MS;
     for (;;) {
       underWay.set(at, (underWay.get(at) ?? 0) + 1);
       const reply = await super.post(at, url, payload);

@@ -27,9 +27,9 @@ import {
 import type { PeerPort } from '../../io/driver/driver.ts';
 import type { Metrics } from '../../io/metrics.ts';
 import { ClockSkew } from './clock-skew.ts';
-import { OTHER_CA, OTHER_NODE, OWN_URL, Unmet } from './contact-errors.ts';
+import { ContactErrors, OTHER_CA, OTHER_NODE, OWN_URL } from './contact-errors.ts';
 import { NoAnswer, PeerClient, type PeerResponse } from './https-client.ts';
-import { Absences } from './outages.ts';
+import { Outages } from './outages.ts';
 import { GOSSIP_PATHS, type GossipPathName } from './paths.ts';
 import type { Notices } from './peer-log.ts';
 
@@ -57,8 +57,8 @@ export class Calls implements PeerPort {
   readonly #notices: Notices;
   readonly #metrics: Metrics;
   readonly #skew: ClockSkew;
-  readonly #absences: Absences;
-  readonly #unmet = new Unmet();
+  readonly #absences: Outages;
+  readonly #unmet = new ContactErrors();
   #ownUrlDueMs = 0;
   /** Fast calls have their own pool, so that clients do not wait behind large sealed deltas. */
   readonly #client = new PeerClient();
@@ -77,7 +77,7 @@ export class Calls implements PeerPort {
     this.#notices = notices;
     this.#metrics = metrics;
     this.#skew = new ClockSkew(metrics, notices);
-    this.#absences = new Absences(notices);
+    this.#absences = new Outages(notices);
   }
 
   /** How far each peer's clock is ahead of ours, in whole seconds, by node id. */
@@ -180,7 +180,7 @@ export class Calls implements PeerPort {
     if (isForeign) throw new Error(OTHER_CA);
     if (answer.status !== 200) throw new Error(wordsOf(answer));
     const descriptor = await this.#opened(url, async () => {
-      return this.#channel.concludeIntroduction(introduction, answer.body);
+      return this.#channel.concludeHandshake(introduction, answer.body);
     });
     const isClone = descriptor.node === this.#channel.node && bootOf(answer) !== this.#channel.boot;
     if (isClone)

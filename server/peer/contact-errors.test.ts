@@ -7,7 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freeStablePort } from '../../bench/rig/ports.ts';
 import { Member, until } from '../testing/member.ts';
-import { Unmet } from './contact-errors.ts';
+import { ContactErrors } from './contact-errors.ts';
 
 let directory = '';
 let members: Member[] = [];
@@ -65,7 +65,7 @@ test('two nodes that name one URL are told apart, on both sides', async () => {
 });
 
 test('that the URL of a node is taken is news once, until it is free again', () => {
-  const unmet = new Unmet();
+  const unmet = new ContactErrors();
   const at = ['http://a', 'http://a', undefined, undefined, 'http://a', 'http://b'];
   assert.equal(
     at.map((url) => unmet.taken(url)),

@@ -13,7 +13,7 @@ export const OWN_URL: string =
   "another node responds at this node's URL; " +
   "set [gossip] advertise_url to this node's own address";
 
-export class Unmet {
+export class ContactErrors {
   readonly #reasons = new Map<string, string>();
 
   /** Our own URL while another node responds there. Kept apart, as that node may be a peer. */

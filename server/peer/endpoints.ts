@@ -15,7 +15,7 @@ import {
 } from '../../io/channel/channel.ts';
 import type { Content } from '../../io/channel/content.ts';
 import { outcomeContent } from '../../io/channel/fast-call.ts';
-import { answerEnquiry, requireEnquiry } from '../../io/channel/join-config.ts';
+import { answerJoinRequest, requireJoinRequest } from '../../io/channel/join-config.ts';
 import { ChannelRefusal, REFUSALS } from '../../io/channel/refusal.ts';
 import type { SharedSettings } from '../../io/config/shared.ts';
 import { type Driver, ExchangeFault } from '../../io/driver/driver.ts';
@@ -68,7 +68,7 @@ const ENDPOINTS = {
     return await channel.sealFastAnswer(asked, await answerFast(side, caller, asked));
   },
   identity: async ({ channel, driver, calls }, { boot }, body) => {
-    const { descriptor, isOutdated, body: answer } = channel.answerIntroduction(body);
+    const { descriptor, isOutdated, body: answer } = channel.answerHandshake(body);
     if (descriptor.node !== channel.node && !isOutdated) {
       calls.met(descriptor.node, boot);
       driver.submit({ kind: 'handshake', url: null, descriptor });
@@ -76,12 +76,12 @@ const ENDPOINTS = {
     return answer;
   },
   settings: async ({ driver, clusterSecret, settings }, _, body) => {
-    requireEnquiry(clusterSecret, body);
+    requireJoinRequest(clusterSecret, body);
     const status = await driver.command({ kind: 'status' });
     if (!status?.ok) throw new ExchangeFault('stopped');
     const { url, members } = status.value;
     const urls = [url, ...members.map((member) => member.url)];
-    return answerEnquiry(clusterSecret, body, { ...settings(), urls });
+    return answerJoinRequest(clusterSecret, body, { ...settings(), urls });
   },
 } as const satisfies { readonly [name in GossipPathName]: Endpoint };
 

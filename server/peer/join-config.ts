@@ -3,7 +3,7 @@
 // used only if it comes from a holder of the CA key.
 
 import { NODE_ID_HEADER } from '../../io/channel/channel.ts';
-import { concludeEnquiry, makeEnquiry } from '../../io/channel/join-config.ts';
+import { concludeJoinRequest, makeJoinRequest } from '../../io/channel/join-config.ts';
 import type { Told, Way } from '../../io/config/joined.ts';
 import { checkFormat } from '../../io/config/setting/format.ts';
 import { OperatorError } from '../../io/operator-error.ts';
@@ -23,13 +23,13 @@ const SAME_MACHINE =
 /** Every version serves this path, and returns 405 for a POST without logging it. */
 const KNOWN_PATH = '/admin/gossip/status';
 
-export interface Enquired extends Way {
+export interface JoinConfig extends Way {
   /** Undefined if the node is too old to support the request. */
   readonly told: Told | undefined;
 }
 
 /** Rejects with an OperatorError that names the fix. */
-export async function enquire(url: string, clusterSecret: Uint8Array): Promise<Enquired> {
+export async function fetchJoinConfig(url: string, clusterSecret: Uint8Array): Promise<JoinConfig> {
   const client = new PeerClient();
   const post = async (path: string, body: Uint8Array): Promise<PeerResponse> => {
     const { type, maxBytes, timeoutMs } = GOSSIP_PATHS.settings;
@@ -39,13 +39,13 @@ export async function enquire(url: string, clusterSecret: Uint8Array): Promise<E
     });
   };
   try {
-    const enquiry = makeEnquiry(clusterSecret);
-    const answer = await post(GOSSIP_PATHS.settings.path, enquiry);
+    const joinRequest = makeJoinRequest(clusterSecret);
+    const answer = await post(GOSSIP_PATHS.settings.path, joinRequest);
     const { own: ownAddress = '', peer } = client.addresses;
     const reason = refusalIn(answer) ?? (ownAddress === peer ? SAME_MACHINE : undefined);
     if (reason !== undefined) throw new OperatorError(`${url}: ${reason}`);
     if (answer.status === 200) {
-      const told = toldIn(url, () => concludeEnquiry(clusterSecret, enquiry, answer.body));
+      const told = toldIn(url, () => concludeJoinRequest(clusterSecret, joinRequest, answer.body));
       return { url, ownAddress, told };
     }
     const known = await post(KNOWN_PATH, new Uint8Array());

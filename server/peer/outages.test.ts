@@ -3,14 +3,14 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createProcessLog } from '../../io/log.ts';
-import { Absences } from './outages.ts';
+import { Outages } from './outages.ts';
 import { Notices } from './peer-log.ts';
 
-function observed(run: (absences: Absences) => void): readonly string[] {
+function observed(run: (absences: Outages) => void): readonly string[] {
   const lines: string[] = [];
   const write = (line: string): void => void lines.push(line.trimEnd().replace(/^\S+ /, ''));
   const log = createProcessLog({ level: 'info', format: 'text' }, false, write);
-  run(new Absences(new Notices(log)));
+  run(new Outages(new Notices(log)));
   return lines;
 }
 

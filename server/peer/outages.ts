@@ -6,14 +6,14 @@ import type { Notices } from './peer-log.ts';
 /** This many failures take several seconds, so a quick restart is not reported. */
 const FAILURES = 5;
 
-interface Absence {
+interface Outage {
   readonly failures: number;
   readonly reason: string;
 }
 
-export class Absences {
+export class Outages {
   readonly #notices: Notices;
-  readonly #absent = new Map<string, Absence>();
+  readonly #absent = new Map<string, Outage>();
 
   constructor(notices: Notices) {
     this.#notices = notices;

@@ -54,7 +54,7 @@ const WEEKS_DUE = 5;
 const DAYS = 30;
 const MIN_AGE_MS = 2_000;
 /** How long whoever looks waits for newer figures than there are. */
-const PATIENCE_MS = 300;
+const TIMEOUT_MS = 300;
 /** Of the time, one part in so many may go into counting. */
 const SHARE = 50;
 
@@ -76,7 +76,7 @@ export class StatisticsService {
     if (this.#nowMs() >= this.#dueMs) this.#counting ??= this.#count();
     const [latest, counting] = [this.#latest, this.#counting];
     if (latest === undefined || counting === undefined) return latest ?? (await counting!);
-    const patience = sleep(PATIENCE_MS, latest, { ref: false });
+    const patience = sleep(TIMEOUT_MS, latest, { ref: false });
     return Promise.race([counting.catch(() => latest), patience]);
   }
 

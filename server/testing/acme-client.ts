@@ -24,7 +24,7 @@ export interface Reply {
 const TRIES = 5;
 const POLL_MS = 20;
 /** An order whose maker has died goes on once that node is back, however long its start takes. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 export class AcmeClient {
   readonly #key: KeyObject;
@@ -100,7 +100,7 @@ export class AcmeClient {
   }
 
   async #settled(next: () => Member, url: string, waiting: readonly string[]): Promise<Reply> {
-    const endMs = performance.now() + PATIENCE_MS;
+    const endMs = performance.now() + TIMEOUT_MS;
     for (;;) {
       const reply = await this.post(next(), url);
       if (!waiting.includes(reply.body['status']) || performance.now() > endMs) return reply;

@@ -46,7 +46,7 @@ export class Liar {
   async join(url: string): Promise<string> {
     const introduction = this.#channel.introduce(url);
     const answer = await this.#post('identity', url, introduction.body);
-    const victim = this.#channel.concludeIntroduction(introduction, answer.body);
+    const victim = this.#channel.concludeHandshake(introduction, answer.body);
     this.#channel.members([victim], []);
     this.#channel.heardBoot(victim.node, headerOf(answer, BOOT_HEADER));
     return victim.node;

@@ -19,14 +19,14 @@ import type { ClientState } from './client-state.ts';
 import type { Bend } from './exchange-facts.ts';
 
 /** A target: the URLs that a client knows, and the request to send there. */
-interface Prey {
+interface Target {
   readonly of: (client: ClientState) => readonly string[];
   readonly path?: (path: string) => string;
   /** Absent for an unsigned GET. */
   readonly payload?: JsonObject | 'look';
 }
 
-const PREY: { readonly [what: string]: Prey } = {
+const PREY: { readonly [what: string]: Target } = {
   order: { of: ({ orders }) => orders, payload: 'look' },
   finalize: {
     of: ({ orders }) => orders,
@@ -48,7 +48,7 @@ const PREY: { readonly [what: string]: Prey } = {
 export const PREY_NAMES: readonly string[] = Object.keys(PREY);
 
 /** Targets for STAR orders. */
-const RENEWED: { readonly [what: string]: Prey } = {
+const RENEWED: { readonly [what: string]: Target } = {
   'renewed certificate': { of: ({ orders }) => orders, path: certificateOf, payload: 'look' },
   'open certificate': { of: ({ orders }) => orders, path: certificateOf },
   cancellation: { of: ({ orders }) => orders, payload: { status: 'canceled' } },

@@ -26,7 +26,7 @@ const STALL = stream('internet.stall');
 /** The mean duration of a validation attempt. */
 const TRAVEL_US = 40 * MS;
 /** The validator's timeout. */
-const PATIENCE_US = 10 * SECOND;
+const TIMEOUT_US = 10 * SECOND;
 /** The longest time that name servers take to serve a new record. */
 export const PROPAGATION_US: number = 2 * SECOND;
 
@@ -59,10 +59,10 @@ const FAILURES: { readonly [T in AttemptedType]: readonly [ValidationFailure, st
 /** The possible faults of a CAA check or of signing, each with its delay. */
 const PERMITS: readonly (readonly [afterUs: number, refusal?: ValidationResult])[] = [
   [TRAVEL_US, { ok: false, problem: 'caa', detail: 'the records allow another CA only' }],
-  [PATIENCE_US, { ok: false, problem: 'dns', detail: 'no answer within ten seconds' }],
+  [TIMEOUT_US, { ok: false, problem: 'dns', detail: 'no answer within ten seconds' }],
   [TRAVEL_US, { ok: false, problem: 'serverInternal', detail: 'the key of the CA is away' }],
   // Succeeds, but later than any request waits.
-  [2 * PATIENCE_US],
+  [2 * TIMEOUT_US],
 ];
 
 export class SimulatedInternet implements Internet {
@@ -156,7 +156,7 @@ export class SimulatedInternet implements Internet {
     const stalls = fails && draws.below(4, STALL, probe, nowUs) === 0;
     const travelUs = 1 + draws.exponential(TRAVEL_US, TRAVEL, probe, nowUs);
     if (stalls) this.#world.mark('a validation stalled', node);
-    this.#world.schedule(nowUs + (stalls ? PATIENCE_US : travelUs), () => {
+    this.#world.schedule(nowUs + (stalls ? TIMEOUT_US : travelUs), () => {
       this.#underWay--;
       if (!fails) answer(this.#look(request));
       else answer(stalls ? TIMED_OUT : this.#failure(request, probe));

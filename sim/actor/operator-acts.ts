@@ -92,8 +92,8 @@ export function idOf(command: CaCommand): string {
 
 /** The command's target record. */
 export function aboutOf(
-  shelf: { get(kind: string, id: string): Record | undefined },
+  model: { get(kind: string, id: string): Record | undefined },
   command: CaCommand,
 ): Record | undefined {
-  return shelf.get(ACTS[command.kind].record, idOf(command));
+  return model.get(ACTS[command.kind].record, idOf(command));
 }

@@ -12,7 +12,7 @@ import type { Command } from '../../core/modules.ts';
 import type { RecallCommand } from '../../core/revocation/recall.ts';
 import { MS, SECOND } from '../lib/clock.ts';
 import { stream } from '../lib/prng.ts';
-import { isLiar } from '../plan/members.ts';
+import { isByzantine } from '../plan/members.ts';
 import type { Decision, OperatorDecision, Planner } from '../plan/plan.ts';
 import type { Reply } from '../world/observation.ts';
 import type { Actor, ActorFactory, OpenRequest, World } from '../world/world.ts';
@@ -166,7 +166,7 @@ class Operators implements Actor {
 
   /** Whether the node is cut off for the liveness phase: retired or Byzantine. */
   #isOut(node: number): boolean {
-    return this.#world.isRetired(node) || isLiar(node, this.#world.options);
+    return this.#world.isRetired(node) || isByzantine(node, this.#world.options);
   }
 
   /** Registers a wrong key for a node. */

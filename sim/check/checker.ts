@@ -14,14 +14,14 @@ export interface Violation {
   readonly nodes: readonly number[];
   readonly atUs: number;
   /** A short explanation of how it happened, oldest event first. */
-  readonly story: readonly string[];
+  readonly explanation: readonly string[];
 }
 
 /** A violation as a checker reports it; the run adds the checker's name and the time. */
 export interface Finding {
   readonly promise: string;
   readonly nodes: readonly number[];
-  readonly story: readonly string[];
+  readonly explanation: readonly string[];
 }
 
 export interface Checker {

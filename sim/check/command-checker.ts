@@ -53,7 +53,8 @@ export function commandChecker<K extends Command['kind']>(
           const value = bodyOf(effect.response) as ValueOf<K>;
           const [before, after] = [lookupIn(previous), lookupIn(rows)];
           const wrong = judge({ command, value, wallMs: now.wallMs, before, after });
-          if (wrong) finding ??= { promise, nodes: [node], story: [`n${node}: ${kind}: ${wrong}`] };
+          if (wrong)
+            finding ??= { promise, nodes: [node], explanation: [`n${node}: ${kind}: ${wrong}`] };
         }
         previous = rows;
       }

@@ -22,7 +22,7 @@ export function storyOf(world: WorldView, id: string, end: string): readonly str
 }
 
 /** Recent events of a node's process and disk, then `end`. */
-export function nodeStory(world: WorldView, node: number, end: string): readonly string[] {
+export function nodeHistory(world: WorldView, node: number, end: string): readonly string[] {
   const found = world.recent((observation) => {
     return isOfProcess(observation) && observation.node === node;
   }, LINES);

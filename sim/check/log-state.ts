@@ -62,7 +62,7 @@ export function tilesOn(disk: DiskView, sha256: Sha256): Tiles {
 }
 
 /** The nodes configured to replicate the log. */
-export function keepersOf({ cluster }: WorldView): readonly NodeView[] {
+export function logReplicasOf({ cluster }: WorldView): readonly NodeView[] {
   return cluster.filter(({ policy }) => policy.log !== undefined);
 }
 
@@ -71,7 +71,7 @@ export function keepersOf({ cluster }: WorldView): readonly NodeView[] {
  * single voter with amnesia can recover its state from all the others.
  */
 export function canGrow(world: WorldView): boolean {
-  const keepers = keepersOf(world);
+  const keepers = logReplicasOf(world);
   const [first] = keepers;
   if (first === undefined) return false;
   const begun = firstVotes([first.policy.log!.founder]);

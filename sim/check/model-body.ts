@@ -28,7 +28,7 @@ import { accountStatusOf, isCertifiable } from './model.ts';
 import { statusOf } from './model-order.ts';
 import { wrongCurrent, wrongRenewal, wrongWish } from './model-renewal.ts';
 import { speaksFor } from './model-rules.ts';
-import type { Shelf } from './model-types.ts';
+import type { ModelStore } from './model-types.ts';
 
 /** Describes a defect in the form of any response; undefined if there is none. */
 export function wrongForm(web: WebRequest, response: WebResponse): string | undefined {
@@ -48,35 +48,35 @@ export function wrongForm(web: WebRequest, response: WebResponse): string | unde
 export function wrongBody(
   facts: RequestFacts,
   response: WebResponse,
-  shelf: Shelf,
+  model: ModelStore,
   nowMs: number,
 ): string | undefined {
   const body = bodyOf(response);
   switch (facts.route) {
     case 'new-account':
     case 'account':
-      return wrongAccount(body, idOf(headerOf(response, 'Location')), shelf);
+      return wrongAccount(body, idOf(headerOf(response, 'Location')), model);
     case 'new-order':
-      return wrongNewOrder(facts, body, shelf) ?? wrongOrder(body, shelf, nowMs);
+      return wrongNewOrder(facts, body, model) ?? wrongOrder(body, model, nowMs);
     case 'finalize':
-      return wrongFinalization(facts, shelf) ?? wrongOrder(body, shelf, nowMs);
+      return wrongFinalization(facts, model) ?? wrongOrder(body, model, nowMs);
     case 'order':
-      return wrongOrder(body, shelf, nowMs);
+      return wrongOrder(body, model, nowMs);
     case 'authz':
-      return wrongAuthorization(body, facts.ids[0]!, shelf, nowMs);
+      return wrongAuthorization(body, facts.ids[0]!, model, nowMs);
     case 'new-authz':
-      return wrongAuthorization(body, idOf(headerOf(response, 'Location')), shelf, nowMs);
+      return wrongAuthorization(body, idOf(headerOf(response, 'Location')), model, nowMs);
     case 'challenge':
-      return wrongChallenge(body, facts, shelf);
+      return wrongChallenge(body, facts, model);
     case 'cert':
     case 'cert-full':
-      return wrongCertificate(response, facts.ids[0]!, shelf);
+      return wrongCertificate(response, facts.ids[0]!, model);
     case 'star-certificate':
-      return wrongCurrent(String(response.body), facts.ids[0]!, shelf, nowMs);
+      return wrongCurrent(String(response.body), facts.ids[0]!, model, nowMs);
     case 'orders':
-      return wrongList(body, facts, shelf);
+      return wrongList(body, facts, model);
     case 'renewal-info':
-      return wrongWindow(body, facts, shelf, nowMs);
+      return wrongWindow(body, facts, model, nowMs);
     default:
       return undefined;
   }
@@ -91,16 +91,20 @@ function wrongProblem(response: WebResponse): string | undefined {
   return typeof detail === 'string' && detail !== '' ? undefined : 'no detail';
 }
 
-function wrongAccount(body: JsonObject, id: string, shelf: Shelf): string | undefined {
-  const account = shelf.get('account', id);
+function wrongAccount(body: JsonObject, id: string, model: ModelStore): string | undefined {
+  const account = model.get('account', id);
   if (account === undefined) return `account ${id} is not there`;
-  if (body['status'] !== accountStatusOf(shelf, account)) return `status ${body['status']}`;
+  if (body['status'] !== accountStatusOf(model, account)) return `status ${body['status']}`;
   const contact = valueOf(account.fields['contact']) ?? [];
   return sameJson(body['contact'] ?? [], contact) ? undefined : 'other contacts';
 }
 
 /** §7.4: an order lists the requested names, each with an authorization of the same account. */
-function wrongNewOrder(facts: RequestFacts, body: JsonObject, shelf: Shelf): string | undefined {
+function wrongNewOrder(
+  facts: RequestFacts,
+  body: JsonObject,
+  model: ModelStore,
+): string | undefined {
   const asked = facts.payload!['identifiers'] as unknown as readonly Identifier[];
   const { notAfter, notBefore, profile } = facts.payload!;
   if (body['notBefore'] !== notBefore) return `notBefore ${body['notBefore']}`;
@@ -113,7 +117,7 @@ function wrongNewOrder(facts: RequestFacts, body: JsonObject, shelf: Shelf): str
   const named = (body['identifiers'] as unknown as readonly Identifier[]).map(identifierKey);
   if (wanted.join() !== named.join()) return `names ${named.join()}`;
   const proofs = (body['authorizations'] as readonly string[]).map((url) => {
-    const record = shelf.get('authorization', idOf(url));
+    const record = model.get('authorization', idOf(url));
     return record && authorizationSpec(record).account === facts.account ? record : undefined;
   });
   const isIdle = proofs.some((proof) => !asked.some((name) => proof && speaksFor(proof, name)));
@@ -123,16 +127,16 @@ function wrongNewOrder(facts: RequestFacts, body: JsonObject, shelf: Shelf): str
 }
 
 /** Checks the accepted CSR, which may have arrived long before this response. */
-function wrongFinalization({ ids, inner }: RequestFacts, shelf: Shelf): string | undefined {
-  const order = shelf.get('order', ids[0]!);
-  const isRight = order !== undefined && isCertifiable(inner, order, shelf);
+function wrongFinalization({ ids, inner }: RequestFacts, model: ModelStore): string | undefined {
+  const order = model.get('order', ids[0]!);
+  const isRight = order !== undefined && isCertifiable(inner, order, model);
   return isRight ? undefined : 'a CSR with other names than the order, or the key of an account';
 }
 
-function wrongOrder(body: JsonObject, shelf: Shelf, nowMs: number): string | undefined {
-  const order = shelf.get('order', idOf(body['finalize']));
+function wrongOrder(body: JsonObject, model: ModelStore, nowMs: number): string | undefined {
+  const order = model.get('order', idOf(body['finalize']));
   if (order === undefined) return 'an order that is not there';
-  const status = statusOf(shelf, order, nowMs);
+  const status = statusOf(model, order, nowMs);
   const shownStatus = order.fields['canceled'] === undefined ? status : 'canceled';
   if (body['status'] !== shownStatus) return `status ${body['status']} instead of ${status}`;
   const ids = (body['authorizations'] as readonly string[]).map(idOf);
@@ -147,14 +151,14 @@ function wrongOrder(body: JsonObject, shelf: Shelf, nowMs: number): string | und
   const shown = body['certificate'] === undefined ? undefined : idOf(body['certificate']);
   if (shown !== serial) return `certificate ${shown} instead of ${String(serial)}`;
   if (status === 'valid' && serial === undefined) return 'valid without certificate';
-  return status === 'valid' ? wrongTerms(order, shelf) : undefined;
+  return status === 'valid' ? wrongTerms(order, model) : undefined;
 }
 
 /** A certificate has the validity that its profile had at order time, or one second less. */
-function wrongTerms(order: Record, shelf: Shelf): string | undefined {
+function wrongTerms(order: Record, model: ModelStore): string | undefined {
   const { terms, profile } = orderSpec(order);
   const serial = String(registerMember(order, 'certificate', 'serial'));
-  const certificate = shelf.get('certificate', serial);
+  const certificate = model.get('certificate', serial);
   // Email orders have terms too, but no profile, and expire at the requested time.
   if (profile === undefined || certificate?.fields['made'] === undefined) return undefined;
   const { notBeforeMs, notAfterMs } = certificateSpec(certificate);
@@ -165,10 +169,10 @@ function wrongTerms(order: Record, shelf: Shelf): string | undefined {
 function wrongAuthorization(
   body: JsonObject,
   id: string,
-  shelf: Shelf,
+  model: ModelStore,
   nowMs: number,
 ): string | undefined {
-  const record = shelf.get('authorization', id);
+  const record = model.get('authorization', id);
   if (record === undefined) return 'an authorization that is not there';
   const status = authorizationStatus(record, nowMs);
   if (body['status'] !== status) return `status ${body['status']} instead of ${status}`;
@@ -185,8 +189,12 @@ function wrongAuthorization(
   return odd && `challenge ${odd['type']} as ${odd['status']}`;
 }
 
-function wrongChallenge(body: JsonObject, facts: RequestFacts, shelf: Shelf): string | undefined {
-  const record = shelf.get('authorization', facts.ids[0]!)!;
+function wrongChallenge(
+  body: JsonObject,
+  facts: RequestFacts,
+  model: ModelStore,
+): string | undefined {
+  const record = model.get('authorization', facts.ids[0]!)!;
   const status = shownStatus(record, facts.ids[1] as ChallengeType);
   if (body['token'] !== authorizationSpec(record).token) return 'another token';
   return body['status'] === status ? undefined : `${body['status']} instead of ${status}`;
@@ -198,17 +206,21 @@ function shownStatus(record: Record, type: ChallengeType): string {
   return status === 'processing' ? 'pending' : status;
 }
 
-function wrongCertificate({ body }: WebResponse, serial: string, shelf: Shelf): string | undefined {
-  const { der } = certificateSpec(shelf.get('certificate', serial)!);
+function wrongCertificate(
+  { body }: WebResponse,
+  serial: string,
+  model: ModelStore,
+): string | undefined {
+  const { der } = certificateSpec(model.get('certificate', serial)!);
   const pem = typeof body === 'string' ? body.replaceAll('\n', '') : '';
   return pem.startsWith(`-----BEGIN CERTIFICATE-----${der}-----END`) ? undefined : 'another leaf';
 }
 
 /** §7.1.2.1: only the account's own orders. */
-function wrongList(body: JsonObject, facts: RequestFacts, shelf: Shelf): string | undefined {
+function wrongList(body: JsonObject, facts: RequestFacts, model: ModelStore): string | undefined {
   const ids = (body['orders'] as readonly string[]).map(idOf);
   const odd = ids.find((id) => {
-    const order = shelf.get('order', id);
+    const order = model.get('order', id);
     return order === undefined || orderSpec(order).account !== facts.account;
   });
   return odd && `order ${odd}, which is not the account's`;
@@ -218,14 +230,14 @@ function wrongList(body: JsonObject, facts: RequestFacts, shelf: Shelf): string 
 function wrongWindow(
   body: JsonObject,
   facts: RequestFacts,
-  shelf: Shelf,
+  model: ModelStore,
   nowMs: number,
 ): string | undefined {
   const { start, end } = body['suggestedWindow'] as {
     readonly start: string;
     readonly end: string;
   };
-  const record = shelf.get('certificate', serialOfRenewal(facts.ids[0]!)!)!;
+  const record = model.get('certificate', serialOfRenewal(facts.ids[0]!)!)!;
   const { notBeforeMs, notAfterMs } = certificateSpec(record);
   if (start >= end) return `a window from ${start} to ${end}`;
   const recall = recallOf(record);

@@ -12,7 +12,7 @@ import { bodyOf } from '../actor/exchange-facts.ts';
 import type { CaCommand } from '../actor/operator-acts.ts';
 import { aboutOf } from '../actor/operator-acts.ts';
 import { accountStatusOf } from './model.ts';
-import type { NodeShelf } from './model-store.ts';
+import type { NodeModelStore } from './model-store.ts';
 
 /** The status after (`done`) and before (`open`) each command. */
 const STATUS = {
@@ -29,13 +29,13 @@ const STATUS = {
 export function wrongCommandAnswer(
   command: CaCommand,
   response: WebResponse,
-  shelf: NodeShelf,
+  model: NodeModelStore,
   isNew: boolean,
   isConfigured: boolean,
 ): string | undefined {
   const { status } = response;
   const body = bodyOf(response);
-  const now = aboutOf(shelf, command);
+  const now = aboutOf(model, command);
   if (status !== 200) {
     if (typeof body['error'] !== 'string' || typeof body['fix'] !== 'string') return 'no fix';
     const { code } = body;
@@ -47,14 +47,14 @@ export function wrongCommandAnswer(
       : `${status} ${String(code)}, and the record is there: ${isThere}`;
   }
   if (now === undefined) return '200, and the record is not there';
-  const before = shelf.lookingBack(() => aboutOf(shelf, command));
+  const before = model.lookingBack(() => aboutOf(model, command));
   const { done, open } = STATUS[command.kind];
   const statusOf = (record: Record): string => {
     return command.kind === 'deactivate'
-      ? accountStatusOf(shelf, record)
+      ? accountStatusOf(model, record)
       : storedStatus(record, 'status');
   };
-  const isOff = command.kind === 'revoke' && isRecalledNoMore(command, before ?? now, shelf);
+  const isOff = command.kind === 'revoke' && isRecalledNoMore(command, before ?? now, model);
   if (isOff) return body['changed'] === false ? undefined : 'revoked for a recall that is off';
   // An account that lost its EAB key is already revoked, which outranks deactivated.
   if (statusOf(now) !== done && statusOf(now) !== 'revoked')
@@ -80,11 +80,11 @@ export function wrongCommandAnswer(
 function isRecalledNoMore(
   { recall }: Extract<CaCommand, { kind: 'revoke' }>,
   certificate: Record,
-  shelf: NodeShelf,
+  model: NodeModelStore,
 ): boolean {
   if (recall === undefined) return false;
   const { id, atMs } = recall as { readonly [member: string]: Json };
-  const end = shelf.lookingBack(() => shelf.get('notice', `recall/${id}`));
+  const end = model.lookingBack(() => model.get('notice', `recall/${id}`));
   const isEnded = Number(atMs) <= Number(end?.fields['over'] ?? -1);
   return isEnded || !sameJson(valueOf(certificate.fields['recall']) ?? null, recall);
 }

@@ -9,10 +9,10 @@ import {
   registerMember,
   storedStatus,
 } from '../../core/object/records.ts';
-import type { Shelf, StatusText } from './model-types.ts';
+import type { ModelStore, StatusText } from './model-types.ts';
 
 /** An order's status, derived from its own state and its authorizations (§7.1.6). */
-export function statusOf(shelf: Shelf, order: Record, nowMs: number): string {
+export function statusOf(model: ModelStore, order: Record, nowMs: number): string {
   const stored = storedStatus(order, 'status');
   if (stored !== 'pending') return stored;
   const { expiresMs, createdMs, authorizations } = orderSpec(order);
@@ -20,7 +20,7 @@ export function statusOf(shelf: Shelf, order: Record, nowMs: number): string {
   // A missing authorization has not replicated yet, unless it is old enough to have been swept.
   const missing = createdMs + DAY_MS > nowMs ? 'pending' : 'expired';
   const statuses = authorizations.map((id) => {
-    const authorization = shelf.get('authorization', id);
+    const authorization = model.get('authorization', id);
     return authorization === undefined ? missing : authorizationStatus(authorization, nowMs);
   });
   if (statuses.every((status) => status === 'valid')) return 'ready';

@@ -8,21 +8,21 @@ import { recallOf, replacedMsOf } from '../../core/object/recall.ts';
 import { certificateSpec, storedStatus } from '../../core/object/records.ts';
 import type { RecallCommand } from '../../core/revocation/recall.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
-import type { NodeShelf } from './model-store.ts';
+import type { NodeModelStore } from './model-store.ts';
 
 /** Describes a defect in a response; undefined if there is none. */
 export function wrongRecallAnswer(
   command: RecallCommand,
   response: WebResponse,
-  shelf: NodeShelf,
+  model: NodeModelStore,
   nowMs: number,
 ): string | undefined {
   if (response.status === 503) return undefined;
   if (response.status !== 200) return `${response.status} to a recall that makes sense`;
   const find = (): readonly Record[] => {
-    return command.serials.flatMap((serial) => shelf.get('certificate', serial) ?? []);
+    return command.serials.flatMap((serial) => model.get('certificate', serial) ?? []);
   };
-  const before = shelf.lookingBack(find).filter((record) => isCurrent(record, nowMs));
+  const before = model.lookingBack(find).filter((record) => isCurrent(record, nowMs));
   const { current, changed } = bodyOf(response);
   if (current !== before.length) return `${current} are to be renewed, and not ${before.length}`;
   const now = new Map(find().map((record) => [record.id, record]));
@@ -31,7 +31,7 @@ export function wrongRecallAnswer(
     return fields['recall'] !== recall || fields['renewed'] !== renewed;
   });
   if (changed !== different.length) return `${changed} changed, and not ${different.length}`;
-  const end = shelf.lookingBack(() => shelf.get('notice', `recall/${nameOf(command)}`));
+  const end = model.lookingBack(() => model.get('notice', `recall/${nameOf(command)}`));
   const odd = before.find(({ id }) => !isDone(command, now.get(id)!, end));
   return odd && `200, and nothing was done to ${odd.id}`;
 }

@@ -10,7 +10,7 @@ import { certificateSpec, orderSpec, storedStatus } from '../../core/object/reco
 import type { RequestFacts } from '../actor/exchange-facts.ts';
 import { serialIn } from '../actor/serial-number.ts';
 import { POLICY } from '../world/build.ts';
-import type { Shelf, StatusText } from './model-types.ts';
+import type { ModelStore, StatusText } from './model-types.ts';
 
 /** §3.1.1, §3.2: checks auto-renewal terms against the node's clock and the CA's max validity. */
 export function isRenewable(wish: Json | undefined, nowMs: number): boolean {
@@ -86,11 +86,11 @@ export function wrongWish(payload: JsonObject, body: JsonObject): string | undef
 export function wrongCurrent(
   body: string,
   id: string,
-  shelf: Shelf,
+  model: ModelStore,
   nowMs: number,
 ): string | undefined {
   const der = fromBase64(body.split('-----')[2]?.replaceAll('\n', '') ?? '');
-  const record = shelf.get('certificate', (der && serialIn(der)) ?? '');
+  const record = model.get('certificate', (der && serialIn(der)) ?? '');
   if (record?.fields['made'] === undefined) return 'a certificate that is not there';
   const { renewalOf, order, notBeforeMs, notAfterMs } = certificateSpec(record);
   if (renewalOf !== id) return 'a certificate of another order';

@@ -8,7 +8,7 @@ import type { Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { authorizationSpec, orderSpec, registerMember } from '../../core/object/records.ts';
 import { KEYED } from '../world/profiles.ts';
-import type { Shelf, StatusText } from './model-types.ts';
+import type { ModelStore, StatusText } from './model-types.ts';
 
 /** An identifier as it appears in a new-order request. */
 export interface Wish extends Identifier {
@@ -17,7 +17,7 @@ export interface Wish extends Identifier {
 
 /** The valid errors for an order's names; undefined if the names are acceptable. */
 export function refusedNames(
-  shelf: Shelf,
+  model: ModelStore,
   account: string,
   profile: Json | undefined,
   names: readonly Wish[],
@@ -27,7 +27,7 @@ export function refusedNames(
     return domain !== undefined && !value.endsWith(`.${domain}`);
   });
   if (isLost) return ['400 malformed', '400 rejectedIdentifier'];
-  if (!names.every((name) => mayOrder(shelf, account, name))) return ['400 rejectedIdentifier'];
+  if (!names.every((name) => mayOrder(model, account, name))) return ['400 rejectedIdentifier'];
   // This profile allows only DNS names.
   const isOdd = profile === KEYED && names.some(({ type }) => type !== 'dns');
   // No profile allows email addresses.
@@ -36,18 +36,18 @@ export function refusedNames(
 }
 
 /** Whether an order needs more challenge emails than the hourly limit could ever allow. */
-export function isTooMuchMail({ policy }: Shelf, names: readonly Identifier[]): boolean {
+export function isTooMuchMail({ policy }: ModelStore, names: readonly Identifier[]): boolean {
   return names.filter(({ type }) => type === 'email').length > policy.mail!.mailsPerAccountHour;
 }
 
 /** The most specific permitted list applies, and so does every excluded list. */
 export function mayOrder(
-  shelf: Pick<Shelf, 'policy' | 'get'>,
+  model: Pick<ModelStore, 'policy' | 'get'>,
   account: string,
   { type, value }: Identifier,
 ): boolean {
-  const { rules } = shelf.policy;
-  const holder = shelf.get('account', account);
+  const { rules } = model.policy;
+  const holder = model.get('account', account);
   if (rules === undefined || holder === undefined) return true;
   const kid = String(registerMember(holder, 'eab', 'kid'));
   const all = [rules.accounts.get(account), rules.bindings.get(kid), rules];
@@ -60,13 +60,13 @@ export function mayOrder(
 }
 
 /** Whether an order has a name that its account may no longer order. */
-export function isClosedNow(shelf: Pick<Shelf, 'policy' | 'get'>, order: Record): boolean {
+export function isClosedNow(model: Pick<ModelStore, 'policy' | 'get'>, order: Record): boolean {
   const { account, identifiers } = orderSpec(order);
-  return identifiers.some((name) => !mayOrder(shelf, account, name));
+  return identifiers.some((name) => !mayOrder(model, account, name));
 }
 
 /** The extra outcome that is possible when rate limits are configured. */
-export function crowded({ policy }: Shelf): readonly StatusText[] {
+export function crowded({ policy }: ModelStore): readonly StatusText[] {
   return policy.rules?.ordersPerHour === undefined ? [] : ['429 rateLimited'];
 }
 

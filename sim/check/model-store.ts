@@ -15,12 +15,12 @@ import {
 } from '../../core/object/records.ts';
 import { POLICY } from '../world/build.ts';
 import type { DiskView } from '../world/observation.ts';
-import type { Shelf } from './model-types.ts';
+import type { ModelStore } from './model-types.ts';
 
 /** By key thumbprint, the account that the key created. Its id is the same on every node. */
 export type Origins = Map<string, string>;
 
-export class NodeShelf implements Shelf {
+export class NodeModelStore implements ModelStore {
   policy: Policy;
   readonly #origins: Origins;
   readonly #rows = new Map<string, Record>();

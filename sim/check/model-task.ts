@@ -8,45 +8,45 @@ import type { JsonObject } from '../../core/lib/json.ts';
 import { certificateSpec, storedStatus } from '../../core/object/records.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
 import type { TaskCommand } from '../actor/server-tasks.ts';
-import type { NodeShelf } from './model-store.ts';
+import type { NodeModelStore } from './model-store.ts';
 
 /** Describes a defect in a response; undefined if there is none. */
 export function wrongTaskAnswer(
   command: TaskCommand,
   response: WebResponse,
-  shelf: NodeShelf,
+  model: NodeModelStore,
 ): string | undefined {
   const { status } = response;
   if (status === 503) return undefined;
   const body = bodyOf(response);
   if (command.kind === 'log-status') return undefined;
   if (command.kind === 'create-eab') {
-    const key = shelf.get('eab', command.kid);
+    const key = model.get('eab', command.kid);
     if (status === 409) return key === undefined ? 'a key exists that is not there' : undefined;
     return key?.fields['secret'] === undefined ? 'a key was made and is not there' : undefined;
   }
   if (status !== 200) return `${status} to what makes sense`;
-  const isRight = STANDS[command.kind]?.(command as never, body, shelf) ?? true;
+  const isRight = STANDS[command.kind]?.(command as never, body, model) ?? true;
   return isRight ? undefined : 'the answer is not what stands in the records';
 }
 
-type Stands = (command: never, body: JsonObject, shelf: NodeShelf) => boolean;
+type Stands = (command: never, body: JsonObject, model: NodeModelStore) => boolean;
 
 const STANDS: { readonly [kind: string]: Stands } = {
-  'note-notices': ({ ids, what, atMs }: TaskOf<'note-notices'>, _, shelf) => {
-    return ids.every((id) => Number(shelf.get('notice', id)?.fields[what]) >= atMs);
+  'note-notices': ({ ids, what, atMs }: TaskOf<'note-notices'>, _, model) => {
+    return ids.every((id) => Number(model.get('notice', id)?.fields[what]) >= atMs);
   },
-  'own-certificate': ({ certificate }: TaskOf<'own-certificate'>, _, shelf) => {
-    const record = shelf.get('certificate', certificate.serial);
+  'own-certificate': ({ certificate }: TaskOf<'own-certificate'>, _, model) => {
+    const record = model.get('certificate', certificate.serial);
     return record !== undefined && certificateSpec(record).der === certificate.der;
   },
-  'add-ca-file': ({ pem }: TaskOf<'add-ca-file'>, { file }, shelf) => {
-    const record = shelf.get('ca-file', String(file));
+  'add-ca-file': ({ pem }: TaskOf<'add-ca-file'>, { file }, model) => {
+    const record = model.get('ca-file', String(file));
     return record !== undefined && caFileIn(record).pem === pem;
   },
-  operators: (_, { operators }, shelf) => {
+  operators: (_, { operators }, model) => {
     return (operators as readonly JsonObject[]).every(({ id, status }) => {
-      const record = shelf.get('operator', String(id));
+      const record = model.get('operator', String(id));
       // The operator may have been disabled or deleted since the list was loaded.
       if (record?.fields['deleted'] !== undefined) return true;
       return (

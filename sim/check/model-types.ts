@@ -4,7 +4,7 @@ import type { Policy } from '../../core/contract/policy.ts';
 import type { Record } from '../../core/crdt/record.ts';
 
 /** One node's records at a point in time. */
-export interface Shelf {
+export interface ModelStore {
   /** The node's current policy. */
   readonly policy: Policy;
   get(kind: string, id: string): Record | undefined;

@@ -40,7 +40,7 @@ import {
   speaksFor,
   type Wish,
 } from './model-rules.ts';
-import type { Shelf, StatusText } from './model-types.ts';
+import type { ModelStore, StatusText } from './model-types.ts';
 
 export const ANY: readonly StatusText[] = ['*'];
 
@@ -56,25 +56,25 @@ const BENT: { readonly [B in Bend]: StatusText } = {
 /** The valid outcomes, given the state before the request. badNonce is checked elsewhere. */
 export function outcomesOf(
   facts: RequestFacts,
-  shelf: Shelf,
+  model: ModelStore,
   nowMs: number,
 ): readonly StatusText[] {
   if (!facts.isGenuine) return ['4xx'];
-  const refusals = refusalsOf(facts, shelf);
+  const refusals = refusalsOf(facts, model);
   if (refusals.length > 0) return refusals;
   const rule = RULES[facts.route];
-  return rule === undefined ? ANY : rule(facts, shelf, nowMs);
+  return rule === undefined ? ANY : rule(facts, model, nowMs);
 }
 
 /** Errors found before a request reaches its resource (§6.2–6.5). Any of them is valid. */
-function refusalsOf(facts: RequestFacts, shelf: Shelf): readonly StatusText[] {
+function refusalsOf(facts: RequestFacts, model: ModelStore): readonly StatusText[] {
   const { bend, account, thumbprint } = facts;
-  const holder = account === undefined ? undefined : shelf.get('account', account);
+  const holder = account === undefined ? undefined : model.get('account', account);
   // A signature can only be checked with a key, and this node may not know the account yet.
   const isUnknown = account !== undefined && holder === undefined;
   if (bend === 'signature' && isUnknown) return ['400 accountDoesNotExist'];
   // §7.3.6: a deactivated account authorizes nothing.
-  const isGone = holder !== undefined && accountStatusOf(shelf, holder) !== 'valid';
+  const isGone = holder !== undefined && accountStatusOf(model, holder) !== 'valid';
   if (bend !== undefined) return isGone ? [BENT[bend], '401 unauthorized'] : [BENT[bend]];
   if (account === undefined) return [];
   if (holder === undefined) return ['400 accountDoesNotExist'];
@@ -82,7 +82,7 @@ function refusalsOf(facts: RequestFacts, shelf: Shelf): readonly StatusText[] {
   return accountKey(holder).thumbprint === thumbprint ? [] : ['400 malformed'];
 }
 
-type Rule = (facts: RequestFacts, shelf: Shelf, nowMs: number) => readonly StatusText[];
+type Rule = (facts: RequestFacts, model: ModelStore, nowMs: number) => readonly StatusText[];
 
 const RULES: { readonly [route: string]: Rule } = {
   directory: () => ['200'],
@@ -91,43 +91,43 @@ const RULES: { readonly [route: string]: Rule } = {
   account: (facts) => (facts.ids[0] === facts.account ? ['200'] : ['403 unauthorized']),
   orders: (facts) => (facts.ids[0] === facts.account ? ['200'] : ['403 unauthorized']),
   'new-order': ordering,
-  order: (facts, shelf) => owned(facts, shelf, 'order', (order) => [cancellation(facts, order)]),
-  'star-certificate': (facts, shelf, nowMs) => {
-    const order = shelf.get('order', facts.ids[0]!);
-    const holder = order && shelf.get('account', orderSpec(order).account);
-    const isGone = holder !== undefined && accountStatusOf(shelf, holder) !== 'valid';
+  order: (facts, model) => owned(facts, model, 'order', (order) => [cancellation(facts, order)]),
+  'star-certificate': (facts, model, nowMs) => {
+    const order = model.get('order', facts.ids[0]!);
+    const holder = order && model.get('account', orderSpec(order).account);
+    const isGone = holder !== undefined && accountStatusOf(model, holder) !== 'valid';
     const right = subscription(facts, order, isGone, nowMs);
     // A name may have been forbidden since; the existing certificate may still be served.
-    const isClosed = order !== undefined && isClosedNow(shelf, order);
+    const isClosed = order !== undefined && isClosedNow(model, order);
     return right.includes('200') && isClosed ? [...right, '403 rejectedIdentifier'] : right;
   },
-  finalize: (facts, shelf, nowMs) => {
-    return owned(facts, shelf, 'order', (order) => finalization(facts, shelf, order, nowMs));
+  finalize: (facts, model, nowMs) => {
+    return owned(facts, model, 'order', (order) => finalization(facts, model, order, nowMs));
   },
   // §7.4.1, even if the server returns an existing authorization.
-  'new-authz': ({ payload, account }, shelf) => {
+  'new-authz': ({ payload, account }, model) => {
     const name = payload!['identifier'] as unknown as Identifier;
     const isWildcard = name.value.startsWith('*.');
-    if (isWildcard || !mayOrder(shelf, account!, name)) return ['403 rejectedIdentifier'];
-    return [...crowded(shelf), '201'];
+    if (isWildcard || !mayOrder(model, account!, name)) return ['403 rejectedIdentifier'];
+    return [...crowded(model), '201'];
   },
-  authz: (facts, shelf, nowMs) => {
-    return owned(facts, shelf, 'authorization', (record) => {
+  authz: (facts, model, nowMs) => {
+    return owned(facts, model, 'authorization', (record) => {
       if (facts.payload === undefined) return ['200'];
       const status = authorizationStatus(record, nowMs);
       const mayEnd = status === 'pending' || status === 'valid' || status === 'deactivated';
       return mayEnd ? ['200'] : ['400 malformed'];
     });
   },
-  challenge: (facts, shelf, nowMs) => {
-    return owned(facts, shelf, 'authorization', (record) => challenge(facts, shelf, record, nowMs));
+  challenge: (facts, model, nowMs) => {
+    return owned(facts, model, 'authorization', (record) => challenge(facts, model, record, nowMs));
   },
-  cert: (facts, shelf) => owned(facts, shelf, 'certificate', () => ['200']),
-  'cert-full': (facts, shelf) => owned(facts, shelf, 'certificate', () => ['200']),
+  cert: (facts, model) => owned(facts, model, 'certificate', () => ['200']),
+  'cert-full': (facts, model) => owned(facts, model, 'certificate', () => ['200']),
   'revoke-cert': revocation,
   'key-change': keyChange,
-  'renewal-info': ({ ids }, shelf) => {
-    return [renewed(shelf, ids[0]!) === undefined ? '404 malformed' : '200'];
+  'renewal-info': ({ ids }, model) => {
+    return [renewed(model, ids[0]!) === undefined ? '404 malformed' : '200'];
   },
   crl: () => ['200'],
   'crl-of': () => ['200', '404 malformed'],
@@ -136,35 +136,35 @@ const RULES: { readonly [route: string]: Rule } = {
 /** §7.3, §7.3.1: one key, one account. */
 function registration(
   { thumbprint, spkiHash = '', payload, inner }: RequestFacts,
-  shelf: Shelf,
+  model: ModelStore,
 ): readonly StatusText[] {
-  const known = shelf.accountsOf(thumbprint!).map((id) => shelf.get('account', id)!);
+  const known = model.accountsOf(thumbprint!).map((id) => model.get('account', id)!);
   const holder = known.find((account) => accountKey(account).thumbprint === thumbprint);
   if (holder !== undefined) {
-    return accountStatusOf(shelf, holder) === 'valid' ? ['200'] : ['401 unauthorized'];
+    return accountStatusOf(model, holder) === 'valid' ? ['200'] : ['401 unauthorized'];
   }
   if (payload?.['onlyReturnExisting'] === true) return ['400 accountDoesNotExist'];
   if (known.length > 0) return ['403 unauthorized'];
-  if (shelf.get('compromised-key', spkiHash) !== undefined) return ['400 badPublicKey'];
+  if (model.get('compromised-key', spkiHash) !== undefined) return ['400 badPublicKey'];
   if (payload?.['termsOfServiceAgreed'] !== true) return ['403 userActionRequired'];
-  const full = crowded(shelf);
+  const full = crowded(model);
   if (inner?.kid !== undefined) {
-    return [...full, ...binding(inner.kid, inner.isForged === true, shelf)];
+    return [...full, ...binding(inner.kid, inner.isForged === true, model)];
   }
-  return [...full, shelf.policy.externalAccountRequired ? '403 externalAccountRequired' : '201'];
+  return [...full, model.policy.externalAccountRequired ? '403 externalAccountRequired' : '201'];
 }
 
 /** §7.3.4: an EAB key binds one account, unless it is shared. */
-function binding(kid: string, isForged: boolean, shelf: Shelf): readonly StatusText[] {
-  const record = shelf.get('eab', kid);
+function binding(kid: string, isForged: boolean, model: ModelStore): readonly StatusText[] {
+  const record = model.get('eab', kid);
   const isWithdrawn = record !== undefined && storedStatus(record, 'status') === 'revoked';
   const isKnown = POLICY.eabKeys.has(kid) || record?.fields['secret'] !== undefined;
   // Clients have the original secrets, so a key whose secret changed in any config is unusable.
-  const isChanged = String(shelf.policy.eabKeys.get(kid)) !== String(POLICY.eabKeys.get(kid));
+  const isChanged = String(model.policy.eabKeys.get(kid)) !== String(POLICY.eabKeys.get(kid));
   const isDisabled = isChanged || agreedFingerprint(entriesOf(record)) === REMOVED;
   if (!isKnown || isForged || isWithdrawn || isDisabled) return ['403 unauthorized'];
   if (POLICY.sharedEabKeys?.has(kid) || isForMany(record)) return ['201'];
-  if (shelf.accountsBoundTo(kid).length > 0) return ['403 unauthorized'];
+  if (model.accountsBoundTo(kid).length > 0) return ['403 unauthorized'];
   // The key is known to be used, but its account is missing and may be this very one.
   return record?.fields['used'] === undefined ? ['201'] : ['201', '403 unauthorized'];
 }
@@ -175,10 +175,10 @@ function isForMany(key: Record | undefined): boolean {
 }
 
 /** If two accounts used the same single-use EAB key, the later one counts as revoked. */
-export function accountStatusOf(shelf: Pick<Shelf, 'get'>, account: Record): string {
+export function accountStatusOf(model: Pick<ModelStore, 'get'>, account: Record): string {
   const kid = registerMember(account, 'eab', 'kid');
   const isShared = registerMember(account, 'eab', 'isShared') === true;
-  const key = kid === undefined || isShared ? undefined : shelf.get('eab', String(kid));
+  const key = kid === undefined || isShared ? undefined : model.get('eab', String(kid));
   const user = key && registerMember(key, 'used', 'account');
   return user === undefined || user === account.id ? storedStatus(account, 'status') : 'revoked';
 }
@@ -186,37 +186,37 @@ export function accountStatusOf(shelf: Pick<Shelf, 'get'>, account: Record): str
 /** RFC 9773 §5: a certificate is replaced by one order, with its account and a shared name. */
 function ordering(
   { payload, account }: RequestFacts,
-  shelf: Shelf,
+  model: ModelStore,
   nowMs: number,
 ): readonly StatusText[] {
   const profile = payload?.['profile'];
-  if (profile !== undefined && !shelf.policy.profiles!.has(String(profile)))
+  if (profile !== undefined && !model.policy.profiles!.has(String(profile)))
     return ['400 invalidProfile'];
-  if (profile === 'closed' && !isAdmitted(shelf, account!)) return ['400 invalidProfile'];
+  if (profile === 'closed' && !isAdmitted(model, account!)) return ['400 invalidProfile'];
   const names = payload!['identifiers'] as unknown as readonly Wish[];
-  const refusal = refusedNames(shelf, account!, profile, names);
+  const refusal = refusedNames(model, account!, profile, names);
   if (refusal !== undefined) return refusal;
-  if (isTooMuchMail(shelf, names)) return [...crowded(shelf), '400 malformed'];
-  return [...crowded(shelf), ...replacing({ payload, account }, names, shelf, nowMs)];
+  if (isTooMuchMail(model, names)) return [...crowded(model), '400 malformed'];
+  return [...crowded(model), ...replacing({ payload, account }, names, model, nowMs)];
 }
 
 function replacing(
   { payload, account }: Pick<RequestFacts, 'payload' | 'account'>,
   names: readonly Identifier[],
-  shelf: Shelf,
+  model: ModelStore,
   nowMs: number,
 ): readonly StatusText[] {
   if (!isPeriod(payload?.['notAfter'], nowMs)) return ['400 malformed'];
   if (!isRenewable(payload?.['auto-renewal'], nowMs)) return ['400 malformed'];
   const replaces = payload?.['replaces'];
   if (replaces === undefined) return ['201'];
-  const record = renewed(shelf, String(replaces));
+  const record = renewed(model, String(replaces));
   const made = record && certificateSpec(record);
   const held = new Set(made?.identifiers.map(identifierKey));
   const isShared = sortIdentifiers(names).some((name) => held.has(identifierKey(name)));
   if (made?.account !== account || !isShared) return ['400 malformed'];
-  const orders = shelf.ordersReplacing(record!.id);
-  const open = orders.filter((order) => statusOf(shelf, order, nowMs) !== 'invalid');
+  const orders = model.ordersReplacing(record!.id);
+  const open = orders.filter((order) => statusOf(model, order, nowMs) !== 'invalid');
   // The replacing order may have been swept by now.
   if (record!.fields['replaced'] !== undefined) return ['409 alreadyReplaced'];
   if (open.length === 0) return ['201'];
@@ -225,8 +225,8 @@ function replacing(
 }
 
 /** A profile can be restricted to certain EAB keys. */
-function isAdmitted(shelf: Shelf, account: string): boolean {
-  return ADMITTED.includes(String(registerMember(shelf.get('account', account)!, 'eab', 'kid')));
+function isAdmitted(model: ModelStore, account: string): boolean {
+  return ADMITTED.includes(String(registerMember(model.get('account', account)!, 'eab', 'kid')));
 }
 
 /** §7.4: the CA must honor the requested notAfter or reject the order. */
@@ -237,19 +237,19 @@ function isPeriod(notAfter: Json | undefined, nowMs: number): boolean {
 }
 
 /** The certificate that a renewal identifier names. */
-function renewed(shelf: Shelf, id: string): Record | undefined {
-  const record = shelf.get('certificate', serialOfRenewal(id) ?? '');
+function renewed(model: ModelStore, id: string): Record | undefined {
+  const record = model.get('certificate', serialOfRenewal(id) ?? '');
   return record?.fields['made'] === undefined ? undefined : record;
 }
 
 /** A resource that only its account may see. */
 function owned(
   { ids, account }: RequestFacts,
-  shelf: Shelf,
+  model: ModelStore,
   kind: 'order' | 'authorization' | 'certificate',
   then: (record: Record) => readonly StatusText[],
 ): readonly StatusText[] {
-  const record = shelf.get(kind, ids[0]!);
+  const record = model.get(kind, ids[0]!);
   if (record === undefined) return ['404 malformed'];
   const { account: owner } = MADE[kind](record);
   return owner === account ? then(record) : ['403 unauthorized'];
@@ -264,48 +264,48 @@ const MADE = {
 /** §7.4: only a ready order accepts a CSR, and only one. */
 function finalization(
   { payload, inner }: RequestFacts,
-  shelf: Shelf,
+  model: ModelStore,
   order: Record,
   nowMs: number,
 ): readonly StatusText[] {
-  const status = statusOf(shelf, order, nowMs);
+  const status = statusOf(model, order, nowMs);
   if (registerMember(order, 'csr', 'csr') === payload?.['csr']) return resultsOf(order);
   if (status !== 'ready') return ['403 orderNotReady'];
-  if (!isLasting(shelf, order)) return ['403 unauthorized'];
+  if (!isLasting(model, order)) return ['403 unauthorized'];
   // A ready order accepts a good CSR and responds later, when issuance has a result.
-  const isStolen = shelf.get('compromised-key', inner?.key?.spkiHash ?? '') !== undefined;
-  const badCsr = isCertifiable(inner, order, shelf) && !isStolen ? [] : ['400 badCSR'];
+  const isStolen = model.get('compromised-key', inner?.key?.spkiHash ?? '') !== undefined;
+  const badCsr = isCertifiable(inner, order, model) && !isStolen ? [] : ['400 badCSR'];
   // The current policy applies, not the one at order time.
-  return isClosedNow(shelf, order) ? [...badCsr, '403 rejectedIdentifier'] : badCsr;
+  return isClosedNow(model, order) ? [...badCsr, '403 rejectedIdentifier'] : badCsr;
 }
 
 /** dns-persist-01 §4.1: a STAR order must not outlast the DNS records that validated it. */
-function isLasting(shelf: Shelf, order: Record): boolean {
+function isLasting(model: ModelStore, order: Record): boolean {
   const { authorizations, autoRenewal } = orderSpec(order);
   return authorizations.every((id) => {
-    const proof = shelf.get('authorization', id);
+    const proof = model.get('authorization', id);
     const untilMs = proof && registerMember(proof, 'validated', 'untilMs');
     return untilMs === undefined || Number(untilMs) >= (autoRenewal?.endMs ?? 0);
   });
 }
 
 /** §7.4, §11.1: a CSR has the names of its order, and a key that no account has. */
-export function isCertifiable(inner: Inner | undefined, order: Record, shelf: Shelf): boolean {
+export function isCertifiable(inner: Inner | undefined, order: Record, model: ModelStore): boolean {
   const { names, key } = inner ?? {};
   if (names === undefined || key === undefined) return false;
   const { thumbprint } = key;
-  const holders = shelf.accountsOf(thumbprint).map((id) => shelf.get('account', id)!);
+  const holders = model.accountsOf(thumbprint).map((id) => model.get('account', id)!);
   const wanted = orderSpec(order).identifiers.map(identifierKey);
   const isAccountKey = holders.some((holder) => accountKey(holder).thumbprint === thumbprint);
   if (!isWantedKey(order, key.keyType)) return false;
-  if (isAccountKey || !isAttested(order, key.spkiHash, shelf)) return false;
+  if (isAccountKey || !isAttested(order, key.spkiHash, model)) return false;
   return sortIdentifiers(names).map(identifierKey).join() === wanted.join();
 }
 
 /** Whether the order's device attested this key, as far as the remaining authorizations show. */
-function isAttested(order: Record, spkiHash: string, shelf: Shelf): boolean {
+function isAttested(order: Record, spkiHash: string, model: ModelStore): boolean {
   return orderSpec(order).authorizations.every((id) => {
-    const proof = shelf.get('authorization', id);
+    const proof = model.get('authorization', id);
     const isDevice = proof?.fields['device-attest-01'] === 'valid';
     return !isDevice || registerMember(proof, 'validated', 'spkiHash') === spkiHash;
   });
@@ -314,7 +314,7 @@ function isAttested(order: Record, spkiHash: string, shelf: Shelf): boolean {
 /** §7.5.1: a decided challenge is only returned. An authorization runs one challenge at a time. */
 function challenge(
   facts: RequestFacts,
-  { policy }: Shelf,
+  { policy }: ModelStore,
   record: Record,
   nowMs: number,
 ): readonly StatusText[] {
@@ -334,10 +334,10 @@ function challenge(
 /** §7.6: by the ordering account, the certificate's key, or an account that controls all names. */
 function revocation(
   { payload, account, spkiHash }: RequestFacts,
-  shelf: Shelf,
+  model: ModelStore,
   nowMs: number,
 ): readonly StatusText[] {
-  const record = certificateOf(shelf, String(payload?.['certificate']));
+  const record = certificateOf(model, String(payload?.['certificate']));
   if (record === undefined) return ['404 malformed'];
   const made = certificateSpec(record);
   const isOwner = account === made.account;
@@ -346,7 +346,7 @@ function revocation(
   const holdsAll =
     account !== undefined &&
     isOrdered &&
-    made.identifiers.every((name) => holds(shelf, account, name, nowMs));
+    made.identifiers.every((name) => holds(model, account, name, nowMs));
   const mayRevoke = account === undefined ? spkiHash === made.spkiHash : isOwner || holdsAll;
   if (!mayRevoke) return ['403 unauthorized'];
   if (storedStatus(record, 'status') !== 'revoked') return ['200'];
@@ -356,31 +356,34 @@ function revocation(
   return [isNews ? '200' : '400 alreadyRevoked'];
 }
 
-function certificateOf(shelf: Shelf, text: string): Record | undefined {
+function certificateOf(model: ModelStore, text: string): Record | undefined {
   const der = fromBase64Url(text);
   const serial = der && serialIn(der);
-  const record = serial === undefined ? undefined : shelf.get('certificate', serial);
+  const record = serial === undefined ? undefined : model.get('certificate', serial);
   return record && certificateSpec(record).der === toBase64(der!) ? record : undefined;
 }
 
 /** §7.3.5: the new key must not belong to any account. */
-function keyChange({ account, inner, payload }: RequestFacts, shelf: Shelf): readonly StatusText[] {
+function keyChange(
+  { account, inner, payload }: RequestFacts,
+  model: ModelStore,
+): readonly StatusText[] {
   const { thumbprint, spkiHash } = inner!.key!;
-  if (shelf.get('compromised-key', spkiHash) !== undefined) return ['400 badPublicKey'];
+  if (model.get('compromised-key', spkiHash) !== undefined) return ['400 badPublicKey'];
   const text = fromUtf8(fromBase64Url(String(payload!['payload']))!)!;
   const { oldKey } = JSON.parse(text) as { readonly oldKey: Json };
-  if (!sameJson(oldKey, accountKey(shelf.get('account', account!)!).jwk)) return ['400 malformed'];
-  const known = shelf.accountsOf(thumbprint);
+  if (!sameJson(oldKey, accountKey(model.get('account', account!)!).jwk)) return ['400 malformed'];
+  const known = model.accountsOf(thumbprint);
   const isHeld = known.some(
-    (id) => accountKey(shelf.get('account', id)!).thumbprint === thumbprint,
+    (id) => accountKey(model.get('account', id)!).thumbprint === thumbprint,
   );
   // An account may return to one of its own earlier keys.
   return [isHeld || known.some((id) => id !== account) ? '409 malformed' : '200'];
 }
 
 /** Whether an account has a valid authorization for this name. */
-function holds(shelf: Shelf, account: string, name: Identifier, nowMs: number): boolean {
-  return shelf.authorizationsOf(account).some((record) => {
+function holds(model: ModelStore, account: string, name: Identifier, nowMs: number): boolean {
+  return model.authorizationsOf(account).some((record) => {
     return speaksFor(record, name) && authorizationStatus(record, nowMs) === 'valid';
   });
 }

@@ -48,7 +48,7 @@ export function shownBy(response: WebResponse): Shown | undefined {
 }
 
 /** Whether the shown status is `expired`, which may hide a stored `valid`. */
-export function hidesRung({ object, status }: Shown): boolean {
+export function hidesStatus({ object, status }: Shown): boolean {
   return object.startsWith('authorization/') && status === 'expired';
 }
 

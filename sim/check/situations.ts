@@ -65,12 +65,12 @@ function see(observation: Observation, count: (name: MarkName) => void): void {
 
 function seeStep({ input, effects }: Observed<'step'>, count: (name: MarkName) => void): void {
   if (input.kind === 'abandon') count('a request was abandoned');
-  const isChore = input.kind === 'boot' || input.kind === 'loaded';
+  const isJob = input.kind === 'boot' || input.kind === 'loaded';
   let isAnswered = false;
   for (const { kind } of effects) {
     if (kind === 'load' && input.kind === 'request') count('a request was parked for rows');
     if (kind === 'respond') isAnswered = true;
-    if ((kind === 'validate' || kind === 'issue') && isChore)
+    if ((kind === 'validate' || kind === 'issue') && isJob)
       count('work was taken up after a start');
   }
   const mayWake = input.kind === 'issued' || input.kind === 'validated';

@@ -4,7 +4,7 @@ import type { Arguments } from './arguments.ts';
 import { runExhaustive } from './exhaustive.ts';
 import { runMutants } from './mutants.ts';
 import { runOne } from './one.ts';
-import { runCapsule } from './recording.ts';
+import { runRecording } from './recording.ts';
 import { replay } from './replay.ts';
 import type { Command } from './session.ts';
 import { shrinkSeed } from './shrink.ts';
@@ -14,7 +14,7 @@ import { runSwarm } from './swarm.ts';
 export function commandFor({ flags, values }: Arguments): Command {
   if (flags.has('exhaustive')) return runExhaustive;
   if (flags.has('mutants')) return flags.has('shrink') ? shrinkMutants : runMutants;
-  if (values.capsule !== undefined) return runCapsule;
+  if (values.capsule !== undefined) return runRecording;
   if (values.seeds !== undefined) return runSwarm;
   if (values.replay !== undefined) return replay;
   return flags.has('shrink') ? shrinkSeed : runOne;

@@ -35,7 +35,7 @@ export const runExhaustive: Command = async (session) => {
     session.print(`${columns.join(' ')}  ${small.name}: ${verdict}`);
     if (broken !== undefined) {
       session.print(`broken: ${broken.promise}`);
-      for (const line of broken.story) session.print(`  ${line}`);
+      for (const line of broken.explanation) session.print(`  ${line}`);
     }
     if (broken !== undefined || !isWhole) code = EXIT_CODES.safety;
     session.progress(`${done}/${chosen.length} small worlds`);

@@ -105,7 +105,7 @@ export function printViolation(session: Session, violation: Violation): void {
   const where = nodes === '' ? '' : ` at ${nodes}`;
   session.print(`broken: ${violation.promise}${where}, ${timeText(violation.atUs)}`);
   session.print(`  found by ${violation.checker}`);
-  for (const line of violation.story) session.print(`  ${line}`);
+  for (const line of violation.explanation) session.print(`  ${line}`);
 }
 
 function pairs(counts: { readonly [name: string]: number }): string {

@@ -12,7 +12,7 @@ import { readCsr } from '../../server/x509/csr.ts';
 import { readPublicKey } from '../../server/x509/public-key.ts';
 import { USAGE_CODE } from '../check/verdict.ts';
 import { RunningHash } from '../lib/hash.ts';
-import { type CapsuleStep, replayCapsule } from '../recording.ts';
+import { type RecordedStep, replayRecording } from '../recording.ts';
 import { foldObservation } from '../trace/hash.ts';
 import { lineOf, TRACE_LEGEND } from '../trace/line.ts';
 import type { Observation } from '../world/observation.ts';
@@ -21,10 +21,10 @@ import type { Command } from './session.ts';
 
 const CRASH_CODE = 2;
 
-export const runCapsule: Command = (session) => {
+export const runRecording: Command = (session) => {
   const { values, flags } = session.arguments;
   const file = values.capsule!;
-  const read = readCapsule(file);
+  const read = readRecording(file);
   if (typeof read === 'string') {
     session.print(`${file}: ${read}`);
     return USAGE_CODE;
@@ -38,7 +38,7 @@ export const runCapsule: Command = (session) => {
     judgeSpki: readPublicKey,
   });
   let index = 0;
-  const replayed = replayCapsule(making, steps, primitives, digestEffects, (step, effects) => {
+  const replayed = replayRecording(making, steps, primitives, digestEffects, (step, effects) => {
     const seen = observe(step, effects);
     foldObservation(hash, seen);
     if (flags.has('trace')) session.print(lineOf(seen, index));
@@ -50,7 +50,7 @@ export const runCapsule: Command = (session) => {
   session.print(`trace hash ${hash.hex()}`);
   if (divergence !== undefined) {
     session.print(`step ${divergence.step} is not as recorded`);
-    for (const line of divergence.story) session.print(`  ${line}`);
+    for (const line of divergence.explanation) session.print(`  ${line}`);
     session.print('verdict different');
     return NOT_DETERMINISTIC;
   }
@@ -59,13 +59,13 @@ export const runCapsule: Command = (session) => {
   return death?.kind === 'threw' ? CRASH_CODE : 0;
 };
 
-interface Capsule {
+interface Recording {
   readonly making: Extract<RecordingLine, { line: 'node' }>['making'];
-  readonly steps: readonly CapsuleStep[];
+  readonly steps: readonly RecordedStep[];
   readonly notes: readonly string[];
 }
 
-function readCapsule(file: string): Capsule | string {
+function readRecording(file: string): Recording | string {
   try {
     const texts = readFileSync(file, 'utf8').split('\n');
     // Text after the last newline was still being written when the process died.
@@ -92,8 +92,8 @@ function readLine(text: string, number: number): RecordingLine {
   }
 }
 
-function stepsOf(lines: readonly RecordingLine[]): readonly CapsuleStep[] {
-  return lines.flatMap((line, index): CapsuleStep[] => {
+function stepsOf(lines: readonly RecordingLine[]): readonly RecordedStep[] {
+  return lines.flatMap((line, index): RecordedStep[] => {
     if (line.line !== 'input') return [];
     const { now, input } = line;
     const end = lines[index + 1];
@@ -110,7 +110,7 @@ function stepsOf(lines: readonly RecordingLine[]): readonly CapsuleStep[] {
 }
 
 function observe(
-  { now, input }: CapsuleStep,
+  { now, input }: RecordedStep,
   effects: Extract<Observation, { kind: 'step' }>['effects'],
 ): Observation {
   return { kind: 'step', atUs: Math.round(now.monoMs * 1000), node: 0, now, input, effects };

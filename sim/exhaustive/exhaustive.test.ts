@@ -17,7 +17,10 @@ function world(words: string): Small {
 function brokenBy(engine: Partial<Engine>, small: Small): string {
   const { broken } = explore(small, MOST, { ...SOUND, ...engine });
   assert.ok(broken, 'the defect is found');
-  assert.ok(broken.story.length > 0 && broken.story.length < 20, broken.story.join('; '));
+  assert.ok(
+    broken.explanation.length > 0 && broken.explanation.length < 20,
+    broken.explanation.join('; '),
+  );
   return broken.promise;
 }
 

@@ -10,7 +10,7 @@ export interface Explored {
   readonly depth: number;
   /** False if the search stopped early, at the state limit or a violation. */
   readonly isWhole: boolean;
-  readonly broken?: { readonly promise: string; readonly story: readonly string[] };
+  readonly broken?: { readonly promise: string; readonly explanation: readonly string[] };
 }
 
 export interface Step<World> {
@@ -52,7 +52,7 @@ export function visit<World, S extends Step<World>>(
         const reached = { parent: visit, name: step.name };
         const promise = judge(step);
         if (promise !== undefined) {
-          const broken = { promise, story: storyOf(reached) };
+          const broken = { promise, explanation: storyOf(reached) };
           return { states: visited.size, steps, depth: depth + 1, isWhole: false, broken };
         }
         const key = textOf(step.to);
@@ -70,9 +70,9 @@ export function visit<World, S extends Step<World>>(
 }
 
 function storyOf(visit: Visit): readonly string[] {
-  const story: string[] = [];
+  const explanation: string[] = [];
   for (let at: Visit | undefined = visit; at?.parent !== undefined; at = at.parent) {
-    story.unshift(at.name);
+    explanation.unshift(at.name);
   }
-  return story;
+  return explanation;
 }

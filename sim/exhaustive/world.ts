@@ -152,12 +152,12 @@ function asking(nodes: Nodes, world: SmallWorld): readonly Action[] {
   if (budget.asks === 0) return [];
   return world.nodes.flatMap((node, from) => {
     return world.nodes.flatMap((_, to): Action[] => {
-      const isUnderWay = world.letters.some((letter) => {
+      const isInProgress = world.letters.some((letter) => {
         return letter.kind === 'ask'
           ? letter.from === from && letter.to === to
           : letter.from === to && letter.to === from;
       });
-      if (from === to || isUnderWay) return [];
+      if (from === to || isInProgress) return [];
       const letters = withLetter(world.letters, nodes.ask(node, from, to));
       const next = { ...world, letters, budget: { ...budget, asks: budget.asks - 1 } };
       return [{ name: `n${from} asks n${to}`, to: next }];

@@ -60,7 +60,7 @@ function verdict(asking: Asking, answer: WebResponse): string | undefined {
   const request = ++requests;
   const effect = { kind: 'respond', request, response: answer } as const;
   history.step(0, { kind: 'request', request, web, entropy: new Uint8Array(32) }, [effect]);
-  return history.findings[0]?.story.at(-1);
+  return history.findings[0]?.explanation.at(-1);
 }
 
 const order = (status: string) => {
@@ -139,7 +139,7 @@ function operatorVerdict(
     { kind: 'respond', request, response: answer },
   ];
   history.step(0, { kind: 'command', request, command }, effects);
-  return history.findings[0]?.story.at(-1);
+  return history.findings[0]?.explanation.at(-1);
 }
 
 const told = (status: string, changed: boolean, more: JsonObject = {}) => {
@@ -183,7 +183,7 @@ test('an operator who is told another reason than stands is seen', () => {
     const persist = { kind: 'persist', records: [after], forget: [], metadata: new Map() } as const;
     const effects: Effect[] = first === after ? [respond] : [persist, respond];
     history.step(0, { kind: 'command', request: 1, command }, effects);
-    return history.findings[0]?.story.at(-1);
+    return history.findings[0]?.explanation.at(-1);
   };
   assert.match(verdictOn(told('revoked', false, { reason: 4 }), after) ?? '', /4 instead of 1/);
   assert.is(verdictOn(told('revoked', false, { reason: 1 }), after), undefined);

@@ -21,14 +21,14 @@ import { outcomesOf } from '../check/model.ts';
 import { wrongBody, wrongForm } from '../check/model-body.ts';
 import { wrongCommandAnswer } from '../check/model-command.ts';
 import { wrongRecallAnswer } from '../check/model-recall.ts';
-import { NodeShelf, type Origins } from '../check/model-store.ts';
+import { NodeModelStore, type Origins } from '../check/model-store.ts';
 import { wrongTaskAnswer } from '../check/model-task.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'answers are those of a correct CA';
 
 interface AtNode {
-  readonly shelf: NodeShelf;
+  readonly model: NodeModelStore;
   /** Requests that have not been answered yet. */
   readonly open: Map<number, WebRequest>;
   /** Commands that have not been answered yet. */
@@ -49,8 +49,8 @@ export function answers(): Checker {
     believesPeers: true,
     ...perProcess(
       ({ node, disk }, world): AtNode => {
-        const shelf = new NodeShelf(disk, origins, world.nodes[node]!.policy);
-        return { shelf, open: new Map(), commands: new Map() };
+        const model = new NodeModelStore(disk, origins, world.nodes[node]!.policy);
+        return { model, open: new Map(), commands: new Map() };
       },
       (node, step, world) => follow(node, said, step, world),
     ),
@@ -58,21 +58,21 @@ export function answers(): Checker {
 }
 
 function follow(
-  { shelf, open, commands }: AtNode,
+  { model, open, commands }: AtNode,
   said: Said,
   { node, input, effects, now }: Observed<'step'>,
   world: WorldView,
 ): Finding | undefined {
   if (input.kind === 'request') open.set(input.request, input.web);
   if (input.kind === 'abandon') open.delete(input.request);
-  if (input.kind === 'configure') shelf.policy = input.policy;
+  if (input.kind === 'configure') model.policy = input.policy;
   if (input.kind === 'command' && isJudged(input.command)) {
     commands.set(input.request, input.command);
   }
   let finding =
-    input.kind === 'request' ? taken(input.web, effects, shelf, now, node, world) : undefined;
+    input.kind === 'request' ? taken(input.web, effects, model, now, node, world) : undefined;
   for (const effect of effects) {
-    if (effect.kind === 'persist') shelf.apply(effect.records, effect.forget);
+    if (effect.kind === 'persist') model.apply(effect.records, effect.forget);
     if (effect.kind !== 'respond') continue;
     const web = open.get(effect.request);
     open.delete(effect.request);
@@ -82,21 +82,21 @@ function follow(
     commands.delete(effect.request);
     if (command !== undefined) {
       const { policy } = world.nodes[node]!;
-      const wrong = wrongDeed(command, effect.response, shelf, now, isNew, policy);
+      const wrong = wrongDeed(command, effect.response, model, now, isNew, policy);
       if (wrong !== undefined) finding ??= foundOf(world, node, command, wrong);
     }
     if (web !== undefined && effect.response.handedBack === undefined) {
       const { response } = effect;
       const wrong =
         response.from === undefined
-          ? wrongWith(shelf, web, response, now, isNew)
+          ? wrongWith(model, web, response, now, isNew)
           : wrongRelay(said.get(web) ?? [], response);
       if (response.from === undefined) said.set(web, [...(said.get(web) ?? []), response]);
       if (wrong !== undefined) finding ??= found(world, node, web, wrong);
     }
-    shelf.settle();
+    model.settle();
   }
-  shelf.settle();
+  model.settle();
   return finding;
 }
 
@@ -104,7 +104,7 @@ function follow(
 function taken(
   web: WebRequest,
   effects: readonly Effect[],
-  shelf: NodeShelf,
+  model: NodeModelStore,
   { wallMs }: Now,
   node: number,
   world: WorldView,
@@ -115,7 +115,7 @@ function taken(
       effect.kind === 'issue' && facts.route === 'finalize' && effect.request.order === facts.ids[0]
     );
   });
-  const right = isTaken ? outcomesOf(facts, shelf, wallMs) : [];
+  const right = isTaken ? outcomesOf(facts, model, wallMs) : [];
   if (right.length === 0) return undefined;
   return found(world, node, web, `taken where a correct CA answers ${right.join(' or ')}`);
 }
@@ -127,21 +127,21 @@ function isJudged(command: Command): command is Judged {
 function wrongDeed(
   command: Judged,
   answer: WebResponse,
-  shelf: NodeShelf,
+  model: NodeModelStore,
   { wallMs }: Now,
   isNew: boolean,
   { eabKeys }: Policy,
 ): string | undefined {
-  if (isTask(command.kind)) return wrongTaskAnswer(command as TaskCommand, answer, shelf);
+  if (isTask(command.kind)) return wrongTaskAnswer(command as TaskCommand, answer, model);
   if (!isAct(command.kind)) {
-    return wrongRecallAnswer(command as RecallCommand, answer, shelf, wallMs);
+    return wrongRecallAnswer(command as RecallCommand, answer, model, wallMs);
   }
   const isConfigured = command.kind === 'revoke-eab' && eabKeys.has(command.kid);
-  return wrongCommandAnswer(command as CaCommand, answer, shelf, isNew, isConfigured);
+  return wrongCommandAnswer(command as CaCommand, answer, model, isNew, isConfigured);
 }
 
 function wrongWith(
-  shelf: NodeShelf,
+  model: NodeModelStore,
   web: WebRequest,
   response: WebResponse,
   now: Now,
@@ -153,16 +153,16 @@ function wrongWith(
   if (problem === 'badNonce' || response.status === 503) return undefined;
   const facts = factsOf(web);
   const actual = problem === undefined ? String(response.status) : `${response.status} ${problem}`;
-  const before = shelf.lookingBack(() => outcomesOf(facts, shelf, now.wallMs));
+  const before = model.lookingBack(() => outcomesOf(facts, model, now.wallMs));
   // A parked request may have been woken by the preceding persist, and so have seen it.
-  const right = isNew ? before : [...before, ...outcomesOf(facts, shelf, now.wallMs)];
+  const right = isNew ? before : [...before, ...outcomesOf(facts, model, now.wallMs)];
   const isRight = right.some((outcome) => matches(outcome, actual));
   // A parked request was authenticated, and its rows were read, against earlier state.
   const isExcused = !isNew && (problem === undefined || right.includes('400 malformed'));
   if (!isRight && !isExcused) {
     return `${actual} where a correct CA answers ${right.join(' or ') || 'later'}`;
   }
-  return problem === undefined ? wrongBody(facts, response, shelf, now.wallMs) : undefined;
+  return problem === undefined ? wrongBody(facts, response, model, now.wallMs) : undefined;
 }
 
 /** A forwarded response must equal one that another node gave; it was checked on that node. */
@@ -185,7 +185,11 @@ function matches(outcome: string, actual: string): boolean {
 function found(world: WorldView, node: number, web: WebRequest, wrong: string): Finding {
   const { ids } = factsOf(web);
   const end = `n${node}: ${web.method} ${web.target}: ${wrong}`;
-  return { promise: PROMISE, nodes: [node], story: storyOf(world, ids[0] ?? web.target, end) };
+  return {
+    promise: PROMISE,
+    nodes: [node],
+    explanation: storyOf(world, ids[0] ?? web.target, end),
+  };
 }
 
 function idOf(command: Judged): string {
@@ -196,5 +200,5 @@ function idOf(command: Judged): string {
 function foundOf(world: WorldView, node: number, command: Judged, wrong: string): Finding {
   const id = idOf(command);
   const end = `n${node}: ${command.kind} ${id}: ${wrong}`;
-  return { promise: PROMISE, nodes: [node], story: storyOf(world, id, end) };
+  return { promise: PROMISE, nodes: [node], explanation: storyOf(world, id, end) };
 }

@@ -7,7 +7,7 @@
 import type { AuditPassage } from '../../core/contract/audit-command.ts';
 import { lineHash } from '../../core/object/audit-page.ts';
 import type { Checker, Finding } from '../check/checker.ts';
-import { nodeStory } from '../check/explanation.ts';
+import { nodeHistory } from '../check/explanation.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -57,6 +57,10 @@ function follow(
   const isNext = first === end.next && (before === end.hash || world.options.realCrypto === 1);
   if (isNext) return undefined;
   const text = `n${node} writes line ${first} of the audit log ${chain}, after ${end.next - 1}`;
-  const story = nodeStory(world, node, text);
-  return { promise: 'each line of an audit log follows the one before', nodes: [node], story };
+  const explanation = nodeHistory(world, node, text);
+  return {
+    promise: 'each line of an audit log follows the one before',
+    nodes: [node],
+    explanation,
+  };
 }

@@ -90,7 +90,7 @@ export function auditedActions(): Checker {
           const event = newIn(record).find((each) => !hasLine(effect, each, now.wallMs));
           if (event === undefined) continue;
           const end = `n${node} commits a change to ${record.kind} ${record.id} without "${event}"`;
-          return { promise: PROMISE, nodes: [node], story: storyOf(world, record.id, end) };
+          return { promise: PROMISE, nodes: [node], explanation: storyOf(world, record.id, end) };
         }
       }
       return undefined;

@@ -91,5 +91,5 @@ function wanted(record: Record): string {
 }
 
 function found(world: WorldView, node: number, id: string, end: string): Finding {
-  return { promise: PROMISE, nodes: [node], story: storyOf(world, id, end) };
+  return { promise: PROMISE, nodes: [node], explanation: storyOf(world, id, end) };
 }

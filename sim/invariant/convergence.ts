@@ -89,7 +89,7 @@ function different(world: WorldView, node: NodeView): Finding | undefined {
   const [record, other] = odd;
   const has = other === undefined ? 'the other has nothing' : `the other ${recordText(other)}`;
   const end = `at equal vectors one of n0 and n${node.index} has ${recordText(record)}, ${has}`;
-  return { promise: PROMISE, nodes: [0, node.index], story: storyOf(world, record.id, end) };
+  return { promise: PROMISE, nodes: [0, node.index], explanation: storyOf(world, record.id, end) };
 }
 
 function oneWay(
@@ -124,6 +124,6 @@ function misdigested(world: WorldView, { index, disk }: NodeView): Finding | und
   const real = digestFrom(advance(world.schema, empty, world.hash, steps), day);
   const kept = digestFrom(replica.digest, day);
   if (real === kept) return undefined;
-  const story = [`n${index} keeps the digest ${kept}, but its contents have ${real}`];
-  return { promise: 'the digest is that of the contents', nodes: [index], story };
+  const explanation = [`n${index} keeps the digest ${kept}, but its contents have ${real}`];
+  return { promise: 'the digest is that of the contents', nodes: [index], explanation };
 }

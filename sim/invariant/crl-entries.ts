@@ -10,7 +10,7 @@ import { certificateSpec, registerMember } from '../../core/object/records.ts';
 import { isRevocationReason, REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
 import type { CrlEntry } from '../../core/revocation/crl-entries.ts';
 import type { Checker } from '../check/checker.ts';
-import { nodeStory } from '../check/explanation.ts';
+import { nodeHistory } from '../check/explanation.ts';
 import type { ListOrder } from '../lib/crypto.ts';
 
 interface Ordered {
@@ -41,8 +41,8 @@ export function crlEntries(): Checker {
       const crl = readCrl(input.der);
       const error = ordered && crl && errorIn(crl.revoked, ordered);
       if (error === undefined) return undefined;
-      const story = nodeStory(world, node, `n${node}: CRL ${input.number} ${error}`);
-      return { promise: PROMISE, nodes: [node], story };
+      const explanation = nodeHistory(world, node, `n${node}: CRL ${input.number} ${error}`);
+      return { promise: PROMISE, nodes: [node], explanation };
     },
   };
 }

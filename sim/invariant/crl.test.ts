@@ -59,14 +59,14 @@ test('a list without a revocation that was durable when it was ordered is seen',
   history.commit(0, [REVOKED]);
   history.visible(0, order(5));
   history.step(0, { kind: 'crl-built', ca: 'c', number: 5, der: list() });
-  assert.match(history.findings[0]!.story.at(-1) ?? '', /list 5 lacks aa/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /list 5 lacks aa/);
 });
 
 test('a list that lacks what its reader was told before is seen', () => {
   const history = new History(crl());
   history.exchangeOf(0, revoke('aa'), response('revoke-cert', 200));
   history.exchangeOf(0, plainRequest('/ca/crl'), response('crl', 200, list('bb')));
-  assert.match(history.findings[0]!.story.at(-1) ?? '', /it shows lacks aa/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /it shows lacks aa/);
 });
 
 test('a list that lacks what an operator was told before is seen', () => {
@@ -79,7 +79,7 @@ test('a list that lacks what an operator was told before is seen', () => {
   history.reply(0, early, response('crl', 200, list()));
   assert.equal(history.findings, []);
   history.exchangeOf(0, plainRequest('/ca/crl'), response('crl', 200, list('bb')));
-  assert.match(history.findings[0]!.story.at(-1) ?? '', /it shows lacks aa/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /it shows lacks aa/);
 });
 
 test('an operator who was refused was told of no revocation, nor one whose node died first', () => {
@@ -103,7 +103,7 @@ test('a revocation whose answer is on its way while the disk is exchanged says n
   assert.equal(history.findings, []);
   history.exchangeOf(0, revoke('bb'), response('revoke-cert', 200));
   history.exchangeOf(0, plainRequest('/ca/crl'), response('crl', 200, list()));
-  assert.match(history.findings[0]!.story.at(-1) ?? '', /it shows lacks bb/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /it shows lacks bb/);
 });
 
 test('growing numbers and whole lists are right; what comes later need not be in them', () => {

@@ -11,7 +11,7 @@ import { bodyOf, factsOf, problemOf } from '../actor/exchange-facts.ts';
 import { serialIn } from '../actor/serial-number.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CommandAnswers } from '../check/command-answers.ts';
-import { nodeStory } from '../check/explanation.ts';
+import { nodeHistory } from '../check/explanation.ts';
 import type { ListOrder } from '../lib/crypto.ts';
 import type { WorldView } from '../world/world.ts';
 import { isLongExpired, readCrl } from './crl-entries.ts';
@@ -40,7 +40,7 @@ export function crl(): Checker {
   const nodes: AtNode[] = [];
   const awaited = new Map<number, Awaited>();
   /** The node that built each CRL, by CA, number and tag. */
-  const makers = new Map<string, number>();
+  const creators = new Map<string, number>();
   const operators = new CommandAnswers();
   const at = (node: number): AtNode => (nodes[node] ??= nothingKnown());
   return {
@@ -69,7 +69,7 @@ export function crl(): Checker {
           }
           return undefined;
         case 'visible':
-          return orders(at(observation.node), makers, observation, world);
+          return orders(at(observation.node), creators, observation, world);
         case 'step':
           return isBuilt(at(observation.node), observation, world);
         case 'call':
@@ -105,7 +105,7 @@ function isLogged(serial: string): boolean {
 
 function orders(
   { numbers, revoked, ordered }: AtNode,
-  makers: Map<string, number>,
+  creators: Map<string, number>,
   { node, effect }: Observed<'visible'>,
   world: WorldView,
 ): Finding | undefined {
@@ -115,16 +115,20 @@ function orders(
   numbers.set(ca, number);
   ordered.set(`${ca} ${number}`, revoked.size);
   const whole = `${ca} ${number} ${effect.tag}`;
-  const maker = makers.get(whole);
-  makers.set(whole, node);
-  if (maker !== undefined && maker !== node) {
-    const end = `n${node} orders list ${number} of CA ${ca} under the number of one of n${maker}`;
-    const story = nodeStory(world, node, end);
-    return { promise: 'no two lists have one number', nodes: [node, maker], story };
+  const creator = creators.get(whole);
+  creators.set(whole, node);
+  if (creator !== undefined && creator !== node) {
+    const end = `n${node} orders list ${number} of CA ${ca} under the number of one of n${creator}`;
+    const explanation = nodeHistory(world, node, end);
+    return { promise: 'no two lists have one number', nodes: [node, creator], explanation };
   }
   if (number > before) return undefined;
   const end = `n${node} orders list ${number} of CA ${ca} after list ${before}`;
-  return { promise: 'list numbers only grow', nodes: [node], story: nodeStory(world, node, end) };
+  return {
+    promise: 'list numbers only grow',
+    nodes: [node],
+    explanation: nodeHistory(world, node, end),
+  };
 }
 
 function isBuilt(
@@ -198,8 +202,8 @@ function missing(
     const issuer = (stored && registerMember(stored, 'made', 'ca')) ?? ca;
     if (issuer !== ca || isLongExpired(stored, thisUpdateMs)) continue;
     const end = `n${node}: ${what} lacks ${serial}, whose revocation came before it was ordered`;
-    const story = nodeStory(world, node, end);
-    return { promise: 'a list holds every revocation before it', nodes: [node], story };
+    const explanation = nodeHistory(world, node, end);
+    return { promise: 'a list holds every revocation before it', nodes: [node], explanation };
   }
   return undefined;
 }

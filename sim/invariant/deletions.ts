@@ -35,8 +35,8 @@ export function deletions(): Checker {
           own.delete(key);
           if (record === undefined || deleted.has(key)) continue;
           const end = `n${node} removes ${recordText(record)}, which was never deleted`;
-          const story = storyOf(world, record.id, end);
-          finding ??= { promise: 'only deleted records are removed', nodes: [node], story };
+          const explanation = storyOf(world, record.id, end);
+          finding ??= { promise: 'only deleted records are removed', nodes: [node], explanation };
         }
       }
       return finding;

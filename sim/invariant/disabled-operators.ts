@@ -7,7 +7,7 @@ import { SCHEMA } from '../../core/modules.ts';
 import { storedStatus } from '../../core/object/records.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
-import { nodeStory } from '../check/explanation.ts';
+import { nodeHistory } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
 interface AtNode {
@@ -58,12 +58,12 @@ function judge(
     const id = String(bodyOf(effect.response)['id']);
     const operator = refused ?? (gone.has(id) ? id : undefined);
     if (operator === undefined) continue;
-    const story = nodeStory(
+    const explanation = nodeHistory(
       world,
       node,
       `n${node} lets ${operator} in, who is disabled or logged out`,
     );
-    finding ??= { promise: 'a disabled operator is refused', nodes: [node], story };
+    finding ??= { promise: 'a disabled operator is refused', nodes: [node], explanation };
   }
   return finding;
 }

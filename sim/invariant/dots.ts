@@ -55,7 +55,11 @@ function reused(
   if (before === undefined || before === record) return undefined;
   if (keyText(before) === keyText(record) && sameContent(before, record)) return undefined;
   const end = `n${node} has ${recordText(record)}, but that event was ${recordText(before)}`;
-  return { promise: 'no dot is used twice', nodes: [node], story: storyOf(world, record.id, end) };
+  return {
+    promise: 'no dot is used twice',
+    nodes: [node],
+    explanation: storyOf(world, record.id, end),
+  };
 }
 
 function sameContent(a: Record, b: Record): boolean {
@@ -80,7 +84,11 @@ function uncounted(
   if (seq <= counter.seq) return undefined;
   const end = `n${node} writes event ${seq} of ${own}, but the last one was ${counter.seq}`;
   counter.seq = seq;
-  return { promise: 'events have no gaps', nodes: [node], story: storyOf(world, record.id, end) };
+  return {
+    promise: 'events have no gaps',
+    nodes: [node],
+    explanation: storyOf(world, record.id, end),
+  };
 }
 
 /** Drops events that were lost with a disk before any other node saw them. */

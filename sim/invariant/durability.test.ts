@@ -10,7 +10,7 @@ test('a record that was durable and is gone after a start is a loss', () => {
   history.disks[0] = new Disk();
   history.start(0);
   assert.equal(history.promises, ['nothing acknowledged is lost']);
-  assert.match(history.findings[0]!.story.at(-1) ?? '', /it is gone/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /it is gone/);
 });
 
 test('a record that is lower after a start is a loss', () => {
@@ -22,7 +22,7 @@ test('a record that is lower after a start is a loss', () => {
     metadata: new Map(),
   });
   history.start(0);
-  assert.match(history.findings[0]!.story.at(-1) ?? '', /status is lower/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /status is lower/);
 });
 
 test('at the end every node has to hold what any disk holds', () => {

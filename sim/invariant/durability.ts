@@ -72,7 +72,7 @@ function goneEarly(
   if (record === undefined || world.schema.isDeletable(record.kind)) return undefined;
   if (mayBeSwept(record, world)) return undefined;
   const end = `n${node} removes ${recordText(record)} before its time`;
-  return { promise: PROMISE, nodes: [node], story: storyOf(world, record.id, end) };
+  return { promise: PROMISE, nodes: [node], explanation: storyOf(world, record.id, end) };
 }
 
 function contentOf(disk: DiskView): Map<string, Record> {
@@ -92,8 +92,8 @@ function lossOf(
   const field = now && lowered(world.schema, record.kind, record.fields, now.fields);
   if (now !== undefined && field === undefined) return undefined;
   const end = now === undefined ? 'it is gone' : `its ${field} is lower: ${recordText(now)}`;
-  const story = storyOf(world, record.id, `n${node} had ${recordText(record)}; ${end}`);
-  return { promise: PROMISE, nodes: [node], story };
+  const explanation = storyOf(world, record.id, `n${node} had ${recordText(record)}; ${end}`);
+  return { promise: PROMISE, nodes: [node], explanation };
 }
 
 /** Compares every live node with every record known to be on some disk. */

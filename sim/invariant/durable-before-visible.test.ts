@@ -23,14 +23,14 @@ test('an answer that overtakes the commit before it is seen', () => {
   const history = new History(durableBeforeVisible());
   history.step(0, { kind: 'tick' }, [PERSIST, RESPOND]);
   history.visible(0, RESPOND);
-  assert.match(history.findings[0]!.story.at(-1) ?? '', /before 1 changes are durable/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /before 1 changes are durable/);
 });
 
 test('an answer that the core gave before its persist is seen by its content', () => {
   const history = new History(durableBeforeVisible());
   history.step(0, { kind: 'tick' }, [RESPOND, PERSIST]);
   history.visible(0, RESPOND);
-  assert.match(history.findings[0]!.story.at(-1) ?? '', /order o, which its disk/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /order o, which its disk/);
 });
 
 test('a page with a record or a vector that is not on disk is seen', () => {

@@ -15,7 +15,7 @@ import type { Json } from '../../core/lib/json.ts';
 import { bodyOf, headerOf, idOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { lowered } from '../check/content.ts';
-import { nodeStory, seenOf, storyOf } from '../check/explanation.ts';
+import { nodeHistory, seenOf, storyOf } from '../check/explanation.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -118,7 +118,7 @@ function shows(
   at.waits.delete(effect);
   if (at.durable < needed) {
     const end = `n${node} shows a ${effect.kind} before ${needed - at.durable} changes are durable`;
-    return { promise: PROMISE, nodes: [node], story: nodeStory(world, node, end) };
+    return { promise: PROMISE, nodes: [node], explanation: nodeHistory(world, node, end) };
   }
   const { disk } = world.nodes[node]!;
   const seen: Seen = {
@@ -131,7 +131,7 @@ function shows(
     effect.kind === 'respond' ? answerAhead(effect.response, seen) : saidAhead(effect, seen);
   if (ahead === undefined) return undefined;
   const end = `n${node} shows ${ahead.what}, which its disk does not have`;
-  return { promise: PROMISE, nodes: [node], story: storyOf(world, ahead.id, end) };
+  return { promise: PROMISE, nodes: [node], explanation: storyOf(world, ahead.id, end) };
 }
 
 /** The state that a node's output is checked against. */

@@ -6,7 +6,7 @@
 
 import { EMPTY_VECTOR } from '../../core/crdt/version-vector.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
-import { nodeStory, vectorOfDisk } from '../check/explanation.ts';
+import { nodeHistory, vectorOfDisk } from '../check/explanation.ts';
 import { mayCall } from '../world/peer-urls.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -72,5 +72,5 @@ function judge(
   });
   if (isCovered || others.size === 0) return undefined;
   const end = `n${node} serves from now on, and knows less than each of the others did when it began`;
-  return { promise: PROMISE, nodes: [node], story: nodeStory(world, node, end) };
+  return { promise: PROMISE, nodes: [node], explanation: nodeHistory(world, node, end) };
 }

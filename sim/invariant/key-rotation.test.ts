@@ -13,7 +13,7 @@ function announce(keys: NodeKeys, isStored: boolean): string | undefined {
   const { present: kem, madeMs } = keys;
   const descriptor = { node: 'n0', url: 'http://n0', kem, certificate: '', madeMs };
   history.step(0, { kind: 'command', request: 1, command: { kind: 'rotated', descriptor } });
-  return history.findings[0]?.story.at(-1);
+  return history.findings[0]?.explanation.at(-1);
 }
 
 test('a key must be durable before it is announced', () => {

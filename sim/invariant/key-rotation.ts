@@ -3,7 +3,7 @@
 
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { type Checker, perProcess } from '../check/checker.ts';
-import { nodeStory } from '../check/explanation.ts';
+import { nodeHistory } from '../check/explanation.ts';
 import { keysOn, type NodeKeys } from '../world/node-keys.ts';
 
 const PROMISE = 'a rotated key is durable and supersedes the previous key';
@@ -20,8 +20,12 @@ export function keyRotation(): Checker {
         const error = errorIn(descriptor, stored, state.keys);
         state.keys = stored;
         if (error === undefined) return undefined;
-        const story = nodeStory(world, node, `n${node} announces key ${descriptor.kem} ${error}`);
-        return { promise: PROMISE, nodes: [node], story };
+        const explanation = nodeHistory(
+          world,
+          node,
+          `n${node} announces key ${descriptor.kem} ${error}`,
+        );
+        return { promise: PROMISE, nodes: [node], explanation };
       },
     ),
   };

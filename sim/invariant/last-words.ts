@@ -99,7 +99,7 @@ function judge(
     // A forwarded response was checked on the node that produced it.
     if (denied === undefined || response.from !== undefined) continue;
     const end = `n${node} says that there is no ${denied.id}, which the silent ${denied.holder} has`;
-    return { promise: PROMISE, nodes: [node], story: storyOf(world, denied.id, end) };
+    return { promise: PROMISE, nodes: [node], explanation: storyOf(world, denied.id, end) };
   }
   return undefined;
 }

@@ -24,8 +24,8 @@ function order(owner: Lease, origin: string, seq: number): Record {
 }
 
 const askForDuty = { kind: 'command', request: 1, command: { kind: 'take-duty' } } as const;
-const isOnDuty = response('take-duty', 200, { isOurs: true });
-const onDuty = { kind: 'respond', request: 1, response: isOnDuty } as const;
+const holdsJobsLease = response('take-duty', 200, { isOurs: true });
+const onDuty = { kind: 'respond', request: 1, response: holdsJobsLease } as const;
 
 function duty(node: string): Record {
   const fields = { claim: lease(node, 1) };

@@ -128,7 +128,7 @@ function follow(
   const ttlMs = world.options.ownershipTtlSecs * 1000;
   if (before.boot !== boot || quietMs >= ttlMs) return gapMs === undefined ? {} : { gapMs };
   const end = `n${node} takes over ${recordText(record)} ${quietMs} ms after it saw the lease of ${before.lease.node}, which is good for ${ttlMs} ms`;
-  const finding = { promise: PROMISE, nodes: [node], story: storyOf(world, record.id, end) };
+  const finding = { promise: PROMISE, nodes: [node], explanation: storyOf(world, record.id, end) };
   return gapMs === undefined ? { finding } : { gapMs, finding };
 }
 
@@ -167,7 +167,7 @@ function begun(
   if (lease === undefined || lease.epoch === Number.MAX_SAFE_INTEGER) return undefined;
   if (lease.node === world.nodes[node]!.id) return undefined;
   const end = `n${node} begins to work on ${kind} ${id}, which is for ${lease.node} to do`;
-  return { promise: BEGUN, nodes: [node], story: storyOf(world, id, end) };
+  return { promise: BEGUN, nodes: [node], explanation: storyOf(world, id, end) };
 }
 
 /** Reports a result written by a node that no longer held the lease. */
@@ -184,7 +184,7 @@ function believed(
   if (lease.node === view.id && (boot !== view.boot || !isOver)) return undefined;
   const whose = lease.node === view.id ? 'its own lease, which is over' : `that of ${lease.node}`;
   const end = `n${node} writes ${recordText(record)}, but the lease it knows is ${whose}`;
-  return { promise: BELIEVED, nodes: [node], story: storyOf(world, record.id, end) };
+  return { promise: BELIEVED, nodes: [node], explanation: storyOf(world, record.id, end) };
 }
 
 /** The lease on a record that is being processed, or the lease for singleton jobs. */
@@ -206,8 +206,12 @@ function onDuty(
   const own = world.nodes[node]!.id;
   // Single-node mode needs no lease.
   if (lease === undefined || lease.node === own) return undefined;
-  const story = storyOf(world, 'duty', `n${node} is on duty, and ${lease.node} has the lease`);
-  return { promise: BEGUN, nodes: [node], story };
+  const explanation = storyOf(
+    world,
+    'duty',
+    `n${node} is on duty, and ${lease.node} has the lease`,
+  );
+  return { promise: BEGUN, nodes: [node], explanation };
 }
 
 /** Whether a record was merged from a peer rather than written locally. */

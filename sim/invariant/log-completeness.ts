@@ -3,7 +3,7 @@
 // Misses: delays before then. Allows: a stall because too many voters have lost their votes.
 
 import type { Checker } from '../check/checker.ts';
-import { canGrow, keepersOf, LOG, votesOn } from '../check/log-state.ts';
+import { canGrow, LOG, logReplicasOf, votesOn } from '../check/log-state.ts';
 import type { WorldView } from '../world/world.ts';
 
 export function logCompleteness(): Checker {
@@ -14,7 +14,7 @@ export function logCompleteness(): Checker {
     watches: [],
     observe: () => undefined,
     unsettled: (world) => {
-      isStuck = keepersOf(world).length > 0 && !canGrow(world);
+      isStuck = logReplicasOf(world).length > 0 && !canGrow(world);
       return isStuck ? undefined : lacking(world);
     },
     marks: () =>
@@ -23,7 +23,7 @@ export function logCompleteness(): Checker {
 }
 
 function lacking(world: WorldView): string | undefined {
-  const keepers = keepersOf(world);
+  const keepers = logReplicasOf(world);
   for (const { index, disk } of keepers) {
     for (const { kind, id, fields } of disk.records()) {
       if (kind !== 'certificate' || fields['made'] === undefined) continue;

@@ -6,7 +6,7 @@
 import { consistencyProof, isConsistent } from '../../core/issuance-log/proof.ts';
 import { equalBytes } from '../../core/lib/bytes.ts';
 import type { Checker, Finding } from '../check/checker.ts';
-import { nodeStory } from '../check/explanation.ts';
+import { nodeHistory } from '../check/explanation.ts';
 import { tilesOn, votesOn } from '../check/log-state.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
 import type { WorldView } from '../world/world.ts';
@@ -40,7 +40,7 @@ export function logConsistency(): Checker {
       if (isSame && (last === undefined || agree(world, last, { size, hash }))) return undefined;
       const end = `n${node} has size ${size} signed, which does not go with size ${last?.size}`;
       const promise = 'a checkpoint is consistent with every later one';
-      return { promise, nodes: [node], story: nodeStory(world, node, end) };
+      return { promise, nodes: [node], explanation: nodeHistory(world, node, end) };
     },
   };
 }

@@ -4,7 +4,7 @@
 // nodes may diverge, but each must keep its own entries for as long as its disk lasts.
 
 import type { Checker, Finding } from '../check/checker.ts';
-import { nodeStory } from '../check/explanation.ts';
+import { nodeHistory } from '../check/explanation.ts';
 import { batchesIn, batchText } from '../check/log-state.ts';
 
 export function logContent(): Checker {
@@ -28,7 +28,7 @@ export function logContent(): Checker {
         if (before === undefined || before.text === text) continue;
         const end = `n${node} appends ${text} at ${place}, where n${before.node} has ${before.text}`;
         const promise = 'no place of the log has two contents';
-        return { promise, nodes: [before.node, node], story: nodeStory(world, node, end) };
+        return { promise, nodes: [before.node, node], explanation: nodeHistory(world, node, end) };
       }
       return undefined;
     },

@@ -3,7 +3,7 @@
 // Misses: later disk loss. Allows: one of two voters, if the other was removed.
 
 import type { Checker, Finding } from '../check/checker.ts';
-import { nodeStory } from '../check/explanation.ts';
+import { nodeHistory } from '../check/explanation.ts';
 import { acceptedIn, batchesIn, batchText, type Placed } from '../check/log-state.ts';
 import { policyOf } from '../world/build.ts';
 import type { Observation } from '../world/observation.ts';
@@ -30,7 +30,7 @@ export function logMajority(): Checker {
       if (own.length * 2 > all.length || isLeftAlone(world.nodes[node]!, all, own)) continue;
       const end = `n${node} has size ${size} signed; of ${all.join()} only ${own.join()} had the batch at ${next.place}`;
       const promise = 'what the log signs is on the disks of a majority';
-      return { promise, nodes: [node], story: nodeStory(world, node, end) };
+      return { promise, nodes: [node], explanation: nodeHistory(world, node, end) };
     }
     return undefined;
   };

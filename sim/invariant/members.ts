@@ -6,7 +6,7 @@
 // removed node, which may wake waiting requests that then write local events.
 
 import type { Checker, Finding, Observed } from '../check/checker.ts';
-import { nodeStory, originOf } from '../check/explanation.ts';
+import { nodeHistory, originOf } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'nobody listens to a node that is not a member';
@@ -55,5 +55,9 @@ function judge(
 }
 
 function found(world: WorldView, node: number, what: string): Finding {
-  return { promise: PROMISE, nodes: [node], story: nodeStory(world, node, `n${node} ${what}`) };
+  return {
+    promise: PROMISE,
+    nodes: [node],
+    explanation: nodeHistory(world, node, `n${node} ${what}`),
+  };
 }

@@ -25,7 +25,7 @@ test('an answer that is behind the disk is seen', () => {
   const history = new History(monotonicitySeen());
   history.commit(1, [status('order/o', 'valid')]);
   show(history, 1, 'pending');
-  assert.match(history.findings[0]!.story.at(-1) ?? '', /more on disk/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /more on disk/);
 });
 
 /** An operator wants an account deactivated, and is told. */
@@ -44,7 +44,7 @@ test('what was done for an operator and is done once more went back meanwhile: t
   tell(history, 1, 1, true);
   assert.equal(history.findings, []);
   tell(history, 0, 3, true);
-  assert.match(history.findings[0]!.story.at(-1) ?? '', /n0 has done deactivate a once more/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /n0 has done deactivate a once more/);
 });
 
 test('what was done on a disk that somebody exchanged may have to be done again', () => {

@@ -14,7 +14,7 @@ import { idOf, isAct } from '../actor/operator-acts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CommandAnswers, type Told } from '../check/command-answers.ts';
 import { storyOf } from '../check/explanation.ts';
-import { hidesRung, type Shown, shownBy } from '../check/seen.ts';
+import { hidesStatus, type Shown, shownBy } from '../check/seen.ts';
 import type { WorldView } from '../world/world.ts';
 
 const KIND_OF: { readonly [route: string]: string } = {
@@ -127,7 +127,7 @@ function doneAgain(
   did.add(act).add(whole);
   if (!isAgain) return undefined;
   const end = `n${node} has done ${act} once more, but it had told so before`;
-  return { promise: 'nothing goes back', nodes: [node], story: storyOf(world, id, end) };
+  return { promise: 'nothing goes back', nodes: [node], explanation: storyOf(world, id, end) };
 }
 
 function leastOf(
@@ -155,7 +155,11 @@ function storedRank(kind: string, record: Record | undefined): number {
 
 function judge(world: WorldView, node: number, least: Least, shown: Shown): Finding | undefined {
   if (shown.rank >= least.rank) return undefined;
-  if (hidesRung(shown) && least.rank <= 1) return undefined;
+  if (hidesStatus(shown) && least.rank <= 1) return undefined;
   const end = `n${node} shows ${shown.object} as ${shown.status}, but it ${least.why}`;
-  return { promise: 'nothing goes back', nodes: [node], story: storyOf(world, shown.id, end) };
+  return {
+    promise: 'nothing goes back',
+    nodes: [node],
+    explanation: storyOf(world, shown.id, end),
+  };
 }

@@ -55,10 +55,10 @@ function steppedBack(
   field: string,
 ): Finding {
   const end = `n${node}: ${field} of ${recordText(before)} went back in ${recordText(after)}`;
-  return { promise: PROMISE, nodes: [node], story: storyOf(world, after.id, end) };
+  return { promise: PROMISE, nodes: [node], explanation: storyOf(world, after.id, end) };
 }
 
 function undone(world: WorldView, node: number, record: Record): Finding {
   const end = `n${node} stores ${recordText(record)} and forgets it in the same commit`;
-  return { promise: PROMISE, nodes: [node], story: storyOf(world, record.id, end) };
+  return { promise: PROMISE, nodes: [node], explanation: storyOf(world, record.id, end) };
 }

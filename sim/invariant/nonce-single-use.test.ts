@@ -44,7 +44,7 @@ test('RFC 8555 §6.5: a nonce that is accepted twice is seen', () => {
   ask(history, post('a'), response('new-order', 201));
   ask(history, post('a'), response('new-order', 201));
   assert.is(history.findings.length, 1);
-  assert.match(history.findings[0]!.story.at(-1) ?? '', /a second time/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /a second time/);
 });
 
 test('RFC 8555 §6.5: a nonce of an earlier process that is accepted is seen', () => {
@@ -52,7 +52,7 @@ test('RFC 8555 §6.5: a nonce of an earlier process that is accepted is seen', (
   ask(history, HEAD, fresh('a'));
   history.start(0);
   ask(history, post('a'), response('new-order', 201));
-  assert.match(history.findings[0]!.story.at(-1) ?? '', /never issued/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /never issued/);
 });
 
 test('a nonce that two nodes accept is seen', () => {
@@ -62,14 +62,14 @@ test('a nonce that two nodes accept is seen', () => {
   askAt(1, history, post('a'), response('new-order', 201));
   assert.equal(history.findings, []);
   ask(history, post('a'), response('new-order', 201));
-  assert.match(history.findings[0]!.story.at(-1) ?? '', /a second time/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /a second time/);
 });
 
 test('badNonce for a nonce that is fresh and unused is seen', () => {
   const history = new History(nonceSingleUse());
   ask(history, HEAD, fresh('a'));
   ask(history, post('a'), refusal('new-order', 400, 'badNonce'));
-  assert.match(history.findings[0]!.story.at(-1) ?? '', /refused/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /refused/);
 });
 
 test('badNonce is right for what was used, is foreign, too old or out of the window', () => {

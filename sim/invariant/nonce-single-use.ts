@@ -171,6 +171,6 @@ function issue(
 }
 
 function found(world: WorldView, node: number, nonce: string, wrong: string): Finding {
-  const story = storyOf(world, nonce, `n${node}: the nonce ${nonce} ${wrong}`);
-  return { promise: PROMISE, nodes: [node], story };
+  const explanation = storyOf(world, nonce, `n${node}: the nonce ${nonce} ${wrong}`);
+  return { promise: PROMISE, nodes: [node], explanation };
 }

@@ -32,14 +32,14 @@ test('an order that one node shows as valid and another one as ready is seen', (
   const history = started();
   history.exchangeOf(0, asks(), order('valid'));
   history.exchangeOf(1, asks(), order('ready'));
-  assert.match(history.findings[0]!.story.at(-1) ?? '', /n1 shows order\/o as ready/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /n1 shows order\/o as ready/);
 });
 
 test('an order that was shown and is not there is seen', () => {
   const history = started();
   history.exchangeOf(0, asks(), order('pending'));
   history.exchangeOf(1, asks(), refusal('order', 404, 'malformed'));
-  assert.match(history.findings[0]!.story.at(-1) ?? '', /n1 knows nothing of order\/o/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /n1 knows nothing of order\/o/);
 });
 
 test('a good nonce that is refused is seen, one that was used is not good', () => {
@@ -49,7 +49,7 @@ test('a good nonce that is refused is seen, one that was used is not good', () =
   history.exchangeOf(1, web, refusal('order', 400, 'badNonce'));
   assert.equal(history.findings, []);
   history.exchangeOf(1, asks(), refusal('order', 400, 'badNonce'));
-  assert.match(history.findings[0]!.story.at(-1) ?? '', /refuses a good nonce/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /refuses a good nonce/);
 });
 
 test('clients of any node with nonces of any other notice nothing', () => {

@@ -7,7 +7,7 @@
 import { factsOf, headerOf, problemOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { storyOf } from '../check/explanation.ts';
-import { hidesRung, shownBy } from '../check/seen.ts';
+import { hidesStatus, shownBy } from '../check/seen.ts';
 import { HOUR } from '../lib/clock.ts';
 import type { OptionName, Options } from '../plan/options.ts';
 import type { WorldView } from '../world/world.ts';
@@ -128,13 +128,17 @@ function judge(
   if (atUs < ROUNDS * world.options.gossipIntervalMs * MS) return undefined;
   const wrong = (what: string): Finding => {
     const end = `n${node} ${what}, and nothing is wrong with the cluster`;
-    return { promise: PROMISE, nodes: [node], story: storyOf(world, object.split('/')[1]!, end) };
+    return {
+      promise: PROMISE,
+      nodes: [node],
+      explanation: storyOf(world, object.split('/')[1]!, end),
+    };
   };
   if (problemOf(response) === 'badNonce' && isFirstUse) return wrong('refuses a good nonce');
   if (rank === undefined) return undefined;
   // A 404 for a challenge can just mean that the authorization does not offer it.
   const isUnknown = response.status === 404 && response.route !== 'challenge';
   if (isUnknown) return wrong(`knows nothing of ${object}, which a client was shown`);
-  const isBehind = shown?.object === object && shown.rank < rank && !hidesRung(shown);
+  const isBehind = shown?.object === object && shown.rank < rank && !hidesStatus(shown);
   return isBehind ? wrong(`shows ${object} as ${shown.status}, after more was shown`) : undefined;
 }

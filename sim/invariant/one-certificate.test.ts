@@ -37,7 +37,10 @@ test('two serials shown for one order are seen', () => {
   const history = new History(oneCertificate());
   history.exchangeOf(0, WEB, shown('aa'));
   history.exchangeOf(1, WEB, shown('bb'));
-  assert.match(history.findings[0]!.story.at(-1) ?? '', /n0 showed certificate aa, n1 shows bb/);
+  assert.match(
+    history.findings[0]!.explanation.at(-1) ?? '',
+    /n0 showed certificate aa, n1 shows bb/,
+  );
 });
 
 test('one serial for two certificates is seen', () => {

@@ -93,7 +93,7 @@ function asks(
   const end =
     `n${before.node} had it made for ${periodOf(before.request)}, ` +
     `n${node} for ${periodOf(request)}`;
-  return { promise: PROMISE, nodes: [before.node, node], story: storyOf(world, order, end) };
+  return { promise: PROMISE, nodes: [before.node, node], explanation: storyOf(world, order, end) };
 }
 
 function makes(
@@ -116,7 +116,11 @@ function makes(
     sameJson(a.identifiers as unknown as Json, b.identifiers as unknown as Json);
   if (isSame) return undefined;
   const end = `serial ${record.id} names one certificate on n${before.node}, another on n${node}`;
-  return { promise: PROMISE, nodes: [before.node, node], story: storyOf(world, record.id, end) };
+  return {
+    promise: PROMISE,
+    nodes: [before.node, node],
+    explanation: storyOf(world, record.id, end),
+  };
 }
 
 function tells(
@@ -132,7 +136,7 @@ function tells(
   if (before === undefined) told.set(order, { serial, node });
   if (before === undefined || before.serial === serial || contested.has(order)) return undefined;
   const end = `n${before.node} showed certificate ${before.serial}, n${node} shows ${serial}`;
-  return { promise: PROMISE, nodes: [before.node, node], story: storyOf(world, order, end) };
+  return { promise: PROMISE, nodes: [before.node, node], explanation: storyOf(world, order, end) };
 }
 
 /** Drops everything that is no longer on any disk. */

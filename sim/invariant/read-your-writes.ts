@@ -144,7 +144,7 @@ function wrongAnswer(
   const isNobody = isOwn && problemOf(response) === 'accountDoesNotExist';
   if (isKnown && (isUnknown || isNobody)) {
     const end = `n${node} had told of ${object} and answers ${response.status} now`;
-    return { promise: PROMISE, nodes: [node], story: storyOf(world, id, end) };
+    return { promise: PROMISE, nodes: [node], explanation: storyOf(world, id, end) };
   }
   // A write concurrent with this read may have been applied first.
   const isSettled = contact !== undefined && told.contacts.get(id) === contact;
@@ -155,7 +155,7 @@ function wrongAnswer(
   if (sameJson(now, contact) || mayMove) return undefined;
   const [before, shown] = [JSON.stringify(contact), JSON.stringify(now)];
   const end = `n${node} had told of contacts ${before}, not ${shown}`;
-  return { promise: PROMISE, nodes: [node], story: storyOf(world, id, end) };
+  return { promise: PROMISE, nodes: [node], explanation: storyOf(world, id, end) };
 }
 
 function remember(

@@ -75,7 +75,7 @@ function follow(
     const [holder] = [...lacking.holders].filter((name) => !silent.has(name));
     if (!isRefused || holder === undefined) continue;
     const end = `n${node} says that there is no ${lacking.id}, and did not ask ${holder}, who has it`;
-    finding ??= { promise: PROMISE, nodes: [node], story: storyOf(world, lacking.id, end) };
+    finding ??= { promise: PROMISE, nodes: [node], explanation: storyOf(world, lacking.id, end) };
   }
   return finding;
 }

@@ -38,8 +38,12 @@ function judge(
     const isNew = isMade(record) && !known.certificates.has(record.id) && record.dot.origin === own;
     if (isNew && known.reported.has(certificateSpec(record).spkiHash)) {
       const end = `n${node} makes ${recordText(record)} for a key that was reported`;
-      const story = storyOf(world, record.id, end);
-      finding ??= { promise: 'a reported key is certified never again', nodes: [node], story };
+      const explanation = storyOf(world, record.id, end);
+      finding ??= {
+        promise: 'a reported key is certified never again',
+        nodes: [node],
+        explanation,
+      };
     }
     note(known, record);
   }

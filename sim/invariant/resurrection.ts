@@ -52,6 +52,6 @@ function isBack(
 
 function cameBack(world: WorldView, node: number, record: Record): Finding {
   const end = `n${node} had removed it and stores ${recordText(record)}`;
-  const story = storyOf(world, record.id, end);
-  return { promise: 'what is removed never comes back', nodes: [node], story };
+  const explanation = storyOf(world, record.id, end);
+  return { promise: 'what is removed never comes back', nodes: [node], explanation };
 }

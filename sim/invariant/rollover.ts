@@ -32,7 +32,7 @@ export function rollover(): Checker {
         const isLate = ca === 'default' && activeMs > 2 * ROLLOVER_CHECK_MS;
         if (!isEarly && !isLate) continue;
         const end = `order ${id} names CA ${ca}, ${activeMs} ms after the successor is due`;
-        return { promise: PROMISE, nodes: [seen.node], story: storyOf(world, id, end) };
+        return { promise: PROMISE, nodes: [seen.node], explanation: storyOf(world, id, end) };
       }
       return undefined;
     },

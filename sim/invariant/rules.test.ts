@@ -49,7 +49,7 @@ test('a signature for a name that was closed after the order was placed is found
   assert.equal(history.promises, []);
   history.step(0, { kind: 'configure', policy: withClosedNames(withRules(POLICY), 2) });
   sign();
-  assert.match(history.findings[0]!.story.at(-1)!, /signs for shared-1.example/);
+  assert.match(history.findings[0]!.explanation.at(-1)!, /signs for shared-1.example/);
 });
 
 test('one order too many within an hour is found, and the next one after it is none', () => {
@@ -60,7 +60,7 @@ test('one order too many within an hour is found, and the next one after it is n
   history.writes(0, [order(MOST + 1)], HOUR_MS + MOST + 2);
   assert.equal(history.promises, []);
   for (let seq = 1; seq <= MOST; seq++) history.writes(0, [order(20 + seq)], HOUR_MS + 20 + seq);
-  assert.match(history.findings[0]!.story.at(-1)!, /account a has had 8/);
+  assert.match(history.findings[0]!.explanation.at(-1)!, /account a has had 8/);
 });
 
 test('who is turned away although there is room is told of', () => {

@@ -95,8 +95,8 @@ function signing(
   const { disk } = world.nodes[node]!;
   const stored = disk.get('order', order);
   const account = accounts.get(order) ?? (stored && orderSpec(stored).account);
-  const shelf = { policy, get: (kind: string, id: string) => disk.get(kind, id) };
-  const closed = identifiers.find((name) => !mayOrder(shelf, account ?? '', name));
+  const model = { policy, get: (kind: string, id: string) => disk.get(kind, id) };
+  const closed = identifiers.find((name) => !mayOrder(model, account ?? '', name));
   return closed && found(world, node, order, `n${node} signs for ${closed.value}, which is closed`);
 }
 
@@ -110,8 +110,8 @@ function faultOf(
 ): string | undefined {
   if (record.kind === 'order') {
     const { disk } = world.nodes[node]!;
-    const shelf = { policy, get: (kind: string, id: string) => disk.get(kind, id) };
-    if (isClosedNow(shelf, record)) return 'a name of it is closed for this account';
+    const model = { policy, get: (kind: string, id: string) => disk.get(kind, id) };
+    if (isClosedNow(model, record)) return 'a name of it is closed for this account';
   }
   const full = limitsOf(policy, record, accountOf(record, world, node)).find(([key, most]) => {
     return since(moments.get(key), monoMs - HOUR_MS) >= most;
@@ -206,5 +206,5 @@ function since(times: readonly number[] | undefined, fromMs: number): number {
 
 function found(world: WorldView, node: number, id: string, end: string): Finding {
   const promise = 'the rules for accounts are kept on every node';
-  return { promise, nodes: [node], story: storyOf(world, id, end) };
+  return { promise, nodes: [node], explanation: storyOf(world, id, end) };
 }

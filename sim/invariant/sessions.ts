@@ -118,7 +118,11 @@ function judge(
       continue;
     const has = held === undefined ? 'nothing of it' : recordText(held);
     const end = `n${node} takes a nonce that n${came.node} gave with ${recordText(record)}, and has ${has}`;
-    return { promise: PROMISE, nodes: [node, came.node], story: storyOf(world, record.id, end) };
+    return {
+      promise: PROMISE,
+      nodes: [node, came.node],
+      explanation: storyOf(world, record.id, end),
+    };
   }
   return undefined;
 }

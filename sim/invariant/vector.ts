@@ -82,8 +82,8 @@ function uncovered(
     const when = timeText(world.nowUs);
     const covers = `${when} n${node} says it has seen ${origin} up to ${through}`;
     const end = `${covers}, with ${recordText(event)}; ${has}`;
-    const story = storyOf(world, event.id, end);
-    return { promise: 'what a vector covers is held', nodes: [node], story };
+    const explanation = storyOf(world, event.id, end);
+    return { promise: 'what a vector covers is held', nodes: [node], explanation };
   }
   return undefined;
 }

@@ -4,7 +4,7 @@
 // Verdicts lag behind clocks that change, so the checker stops at the first fault.
 
 import type { Checker, Finding } from '../check/checker.ts';
-import { nodeStory } from '../check/explanation.ts';
+import { nodeHistory } from '../check/explanation.ts';
 import { WRONG_CLOCK } from '../world/shell.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -39,16 +39,24 @@ function rejected(node: number, world: WorldView): Finding | undefined {
   const skews = skewsMs(node, world);
   const far = (sign: number) => skews.filter((ms) => sign * ms > LIMIT_MS - SLACK_MS).length;
   if (far(1) >= 2 || far(-1) >= 2) return undefined;
-  const story = nodeStory(world, node, `n${node} rejects a client; peers are ${skews} ms ahead`);
-  return { promise: 'one peer cannot take a node out of service', nodes: [node], story };
+  const explanation = nodeHistory(
+    world,
+    node,
+    `n${node} rejects a client; peers are ${skews} ms ahead`,
+  );
+  return { promise: 'one peer cannot take a node out of service', nodes: [node], explanation };
 }
 
 function served(node: number, world: WorldView): Finding | undefined {
   const skews = skewsMs(node, world);
   const peersAgree = Math.max(...skews) - Math.min(...skews) < LIMIT_MS - SLACK_MS;
   if (!peersAgree || skews.some((ms) => Math.abs(ms) < LIMIT_MS + SLACK_MS)) return undefined;
-  const story = nodeStory(world, node, `n${node} serves a client; peers are ${skews} ms ahead`);
-  return { promise: 'a node with a wrong clock serves no clients', nodes: [node], story };
+  const explanation = nodeHistory(
+    world,
+    node,
+    `n${node} serves a client; peers are ${skews} ms ahead`,
+  );
+  return { promise: 'a node with a wrong clock serves no clients', nodes: [node], explanation };
 }
 
 /** How far each other node is ahead of `node`. */

@@ -44,13 +44,13 @@ export function kvHolders(): Checker {
       if (isShared) overlap = { fromUs: overlap?.fromUs ?? nowUs, toUs: nowUs };
       holders.set(key, { node, atUs: nowUs, overlap });
       if (!isShared || nowUs - overlap!.fromUs <= ttlUs) return;
-      const story = [
+      const explanation = [
         `n${last.node} and n${node} hold ${key}, which has been shared for over a TTL`,
       ];
       return {
         promise: 'two nodes do not keep holding one lease',
         nodes: [last.node, node],
-        story,
+        explanation,
       };
     },
   };

@@ -75,8 +75,10 @@ class History {
     const promise = command.kind === 'kv-get' && this.#violated(call, value, shown);
     if (!promise) return undefined;
     const write = call.after === undefined ? 'none' : Object.values(call.after.command).join(' ');
-    const story = [`n${node} returns ${value} for ${command.key}; its last write was: ${write}`];
-    return { promise, nodes: [node], story };
+    const explanation = [
+      `n${node} returns ${value} for ${command.key}; its last write was: ${write}`,
+    ];
+    return { promise, nodes: [node], explanation };
   }
 
   #violated({ command: { key }, after }: Call, value: unknown, shown: Shown): string | undefined {

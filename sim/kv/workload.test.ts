@@ -24,7 +24,7 @@ test('nodes write, delete, merge and take over leases, and store no ACME records
     assert.is(
       result.verdict,
       'pass',
-      `seed ${seed}: ${result.failure ?? result.violations[0]?.story}`,
+      `seed ${seed}: ${result.failure ?? result.violations[0]?.explanation}`,
     );
     for (const name of Object.keys(result.marks)) marks.add(name);
   }

@@ -125,7 +125,7 @@ export const CLUSTER: readonly Mutant[] = [
     seeds: 32,
     options: HASTY,
     build: AS_IT_IS,
-    patches: wavesOfNobody(),
+    patches: emptyBarriers(),
   },
   {
     name: 'beside an older node nobody is asked before a refusal',
@@ -134,7 +134,7 @@ export const CLUSTER: readonly Mutant[] = [
     seeds: 32,
     options: { ...HASTY, older: 1 },
     build: AS_IT_IS,
-    patches: wavesOfNobody(),
+    patches: emptyBarriers(),
   },
   {
     name: 'an account is unknown as soon as its node is away',
@@ -158,7 +158,7 @@ export const CLUSTER: readonly Mutant[] = [
     seeds: 8,
     options: PARTING,
     build: AS_IT_IS,
-    patches: [speaksForTheMaker],
+    patches: [answersForCreator],
   },
   {
     name: 'a nonce is good again after its request went to the maker',
@@ -242,7 +242,7 @@ export const CLUSTER: readonly Mutant[] = [
   },
 ];
 
-function wavesOfNobody(): readonly Patch[] {
+function emptyBarriers(): readonly Patch[] {
   const entered = new WeakSet<Barrier>();
   return [
     patch(Barrier, 'enter', () => {
@@ -259,7 +259,7 @@ function wavesOfNobody(): readonly Patch[] {
 }
 
 /** Affects only requests whose signature was verified: the account is known, the object is not. */
-function speaksForTheMaker(): () => void {
+function answersForCreator(): () => void {
   return patch(Transaction, 'syncBarrier', (real) => {
     return function (this: Transaction, before, circle) {
       if (signedOf(this.memory).request === undefined) return real.call(this, before, circle);
@@ -271,23 +271,23 @@ function speaksForTheMaker(): () => void {
 
 /** A nonce is not marked spent when its request is forwarded to the creator. */
 function spendingOnlyHere(): readonly Patch[] {
-  let isForMaker = false;
+  let isForCreator = false;
   return [
     patch(Peers, 'isAvailable', (real) => {
       return function (this: Peers, peer) {
-        isForMaker = real.call(this, peer);
-        return isForMaker;
+        isForCreator = real.call(this, peer);
+        return isForCreator;
       };
     }),
     patch(NonceBook, 'read', (real) => {
       return function (this: NonceBook, nonce, monoMs) {
-        isForMaker = false;
+        isForCreator = false;
         return real.call(this, nonce, monoMs);
       };
     }),
     patch(NonceBook, 'spend', (real) => {
       return function (this: NonceBook, counter) {
-        if (!isForMaker) real.call(this, counter);
+        if (!isForCreator) real.call(this, counter);
       };
     }),
   ];

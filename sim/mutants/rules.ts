@@ -58,7 +58,7 @@ export const RULES: readonly Mutant[] = [
       if (effect.kind !== 'persist') return [effect];
       const foreign = effect.records.filter((record) => {
         const owner = record.fields['owner'] as Members | undefined;
-        return isUnderWay(record) && owner?.['node'] !== machine.id;
+        return isInProgress(record) && owner?.['node'] !== machine.id;
       });
       return [effect, ...foreign.map(issueOf)];
     }),
@@ -137,7 +137,7 @@ export const RULES: readonly Mutant[] = [
   },
 ];
 
-function isUnderWay(record: Record): boolean {
+function isInProgress(record: Record): boolean {
   const isRenewal = record.kind === 'order' && orderSpec(record).renewalOf !== undefined;
   return isRenewal && storedStatus(record, 'status') === 'processing';
 }

@@ -7,7 +7,10 @@ import type { Options } from './options.ts';
 import type { Decision, Planner } from './plan.ts';
 
 /** The highest-numbered nodes are Byzantine, but at least two stay honest to be checked. */
-export function isLiar(index: number, { nodes, liars }: Pick<Options, 'nodes' | 'liars'>): boolean {
+export function isByzantine(
+  index: number,
+  { nodes, liars }: Pick<Options, 'nodes' | 'liars'>,
+): boolean {
   return index < nodes && index >= Math.max(2, nodes - liars);
 }
 
@@ -68,6 +71,6 @@ function partOf(
 
 function honestOf(options: Pick<Options, 'nodes' | 'liars'>): number {
   return Array.from({ length: options.nodes }, (_, index) => index).filter((index) => {
-    return !isLiar(index, options);
+    return !isByzantine(index, options);
   }).length;
 }

@@ -6,7 +6,7 @@ import type { Setup } from '../run.ts';
 import { judge } from './run.ts';
 import { readScenario, writeGolden, writeScenario } from './scenario.ts';
 
-const CAST: Setup = { actors: ACTORS, checkers: CHECKERS };
+const SETUP: Setup = { actors: ACTORS, checkers: CHECKERS };
 const TEXT = `# What a person wrote beside it.
 why = "w"
 expect = "pass"
@@ -33,18 +33,18 @@ down = "2s"
 const immortal = (): Checker => ({
   name: 'immortal',
   watches: ['crash'],
-  observe: () => ({ promise: 'nothing ever dies', nodes: [0], story: ['it died'] }),
+  observe: () => ({ promise: 'nothing ever dies', nodes: [0], explanation: ['it died'] }),
   atEnd: () => [],
 });
 
-function complaint(text: string, cast: Setup = CAST): string | undefined {
+function complaint(text: string, cast: Setup = SETUP): string | undefined {
   return judge(readScenario(text, 'x.toml'), cast).complaint;
 }
 
-const GOLDEN = writeGolden(TEXT, judge(readScenario(TEXT, 'x.toml'), CAST).golden!);
+const GOLDEN = writeGolden(TEXT, judge(readScenario(TEXT, 'x.toml'), SETUP).golden!);
 
 test('a scenario that breaks a promise it should keep fails, and the other way round', () => {
-  const broken: Setup = { ...CAST, checkers: [immortal] };
+  const broken: Setup = { ...SETUP, checkers: [immortal] };
   assert.match(complaint(GOLDEN, broken)!, /expected to pass, but: safety; nothing ever dies/);
   const violating = GOLDEN.replace('expect = "pass"', 'violates = "nothing ever dies"');
   assert.is(complaint(violating, broken), undefined);
@@ -83,13 +83,13 @@ test('rewriting renews the golden trace and leaves everything else as it was wri
   const cut = (text: string): string => text.replace(/\[golden\][\s\S]*?(?=\[\[)/, '');
   assert.is(cut(GOLDEN), cut(TEXT));
   assert.match(GOLDEN, /^# What a person wrote beside it\.\n/);
-  const { golden } = judge(readScenario(GOLDEN, 'x.toml'), CAST);
+  const { golden } = judge(readScenario(GOLDEN, 'x.toml'), SETUP);
   assert.is(writeGolden(GOLDEN, golden!), GOLDEN);
 });
 
 test('a golden hash is that of the whole trace', () => {
   const text = TEXT.replace(/kinds[^\n]*\nlines[^\n]*/, 'hash = "0000000000000000"');
-  const { result, complaint: changed, golden } = judge(readScenario(text, 'x.toml'), CAST);
+  const { result, complaint: changed, golden } = judge(readScenario(text, 'x.toml'), SETUP);
   assert.match(changed!, /the trace hash was 0000000000000000 and is/);
   assert.is(golden?.hash, result.traceHash);
   assert.is(complaint(writeGolden(text, golden!)), undefined);
@@ -98,7 +98,7 @@ test('a golden hash is that of the whole trace', () => {
 test('a scenario behaves the same after it was written anew', () => {
   const scenario = readScenario(GOLDEN, 'x.toml');
   const again = readScenario(writeScenario(scenario), 'x.toml');
-  assert.is(judge(again, CAST).result.traceHash, judge(scenario, CAST).result.traceHash);
+  assert.is(judge(again, SETUP).result.traceHash, judge(scenario, SETUP).result.traceHash);
 });
 
 test.run();

@@ -48,7 +48,7 @@ export function showViolations({ diagram }: State, host: PanelHost): void {
     return;
   }
   section.replaceChildren(element('h2', 'Broken promises'));
-  for (const { promise, checker, nodes, atUs, story } of violations) {
+  for (const { promise, checker, nodes, atUs, explanation } of violations) {
     const card = element('button', '', 'violation');
     card.type = 'button';
     const where = nodes.map((node) => `n${node}`).join(', ');
@@ -57,7 +57,7 @@ export function showViolations({ diagram }: State, host: PanelHost): void {
       element('small', `${clockText(atUs, 1)}${where === '' ? '' : ` at ${where}`}, by ${checker}`),
     );
     const list = element('ol');
-    list.append(...story.map((line) => element('li', line)));
+    list.append(...explanation.map((line) => element('li', line)));
     card.append(list);
     card.addEventListener('click', () => host.goTo(atUs));
     section.append(card);

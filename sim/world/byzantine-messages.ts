@@ -61,7 +61,7 @@ export const LIES: readonly Lie[] = [
   { name: 'a floor that never was', page: (page, { draw }) => bent(page, 'floor', inflated, draw) },
   { name: 'another digest', page: otherDigest },
   { name: 'records are withheld', page: withheld },
-  { name: 'an empty listing', page: emptyListing },
+  { name: 'an empty listing', page: emptyScan },
   { name: 'own events the reader forgot', page: memories },
   { name: 'too many records', page: oversized },
   { name: 'an old page again', page: (_, { sent, draw }) => oneOf(sent, draw) },
@@ -228,7 +228,7 @@ function withheld(page: Members, { draw }: Tools): Members | undefined {
   return { ...page, records: records.filter(() => draw.chance(500_000)) };
 }
 
-function emptyListing(page: Members): Members | undefined {
+function emptyScan(page: Members): Members | undefined {
   const { listing } = page;
   if (!isObject(listing)) return undefined;
   return { ...page, listing: { ...listing, records: [], through: null } };

@@ -5,7 +5,7 @@
 // are in byzantine-messages.ts and byzantine-log.ts.
 
 import { type Draws, stream } from '../lib/prng.ts';
-import { isLiar } from '../plan/members.ts';
+import { isByzantine } from '../plan/members.ts';
 import type { Options } from '../plan/options.ts';
 import type { Endpoint } from '../plan/plan.ts';
 import { isLogAnswer, LOG_LIES } from './byzantine-log.ts';
@@ -18,7 +18,7 @@ const HOW = stream('liar.how');
 /** How many sent deltas a Byzantine node remembers. */
 const REMEMBERED = 20;
 
-export class Liars {
+export class ByzantineNodes {
   readonly #options: Options;
   readonly #draws: Draws;
   readonly #mark: (name: string, node: number) => void;
@@ -37,12 +37,12 @@ export class Liars {
   }
 
   isShutOut(from: Endpoint, to: Endpoint): boolean {
-    return this.#areSilent && (isLiar(from, this.#options) || isLiar(to, this.#options));
+    return this.#areSilent && (isByzantine(from, this.#options) || isByzantine(to, this.#options));
   }
 
   /** The content to send instead. `key` identifies the message on its link. */
   bend(from: Endpoint, to: Endpoint, content: Content, key: number): Content {
-    if (!isLiar(from, this.#options)) return content;
+    if (!isByzantine(from, this.#options)) return content;
     if (content.kind === 'poll' || (content.kind === 'page' && isLogAnswer(content.page))) {
       return this.#bendVote(from, to, content, key);
     }

@@ -4,7 +4,7 @@ import { Draws } from '../lib/prng.ts';
 import { Queue } from '../lib/queue.ts';
 import { type Options, quiet } from '../plan/options.ts';
 import type { LinkDecision, PartitionDecision } from '../plan/plan.ts';
-import { Liars } from './byzantine.ts';
+import { ByzantineNodes } from './byzantine.ts';
 import type { Message } from './message.ts';
 import { Network } from './network.ts';
 import type { Observation } from './observation.ts';
@@ -13,7 +13,7 @@ class Bench {
   readonly queue = new Queue();
   readonly draws: Draws;
   readonly options: Options;
-  readonly liars: Liars;
+  readonly liars: ByzantineNodes;
   readonly network: Network;
   readonly arrived: Message[] = [];
   readonly seen: Observation[] = [];
@@ -21,7 +21,7 @@ class Bench {
   constructor(options: Partial<Options> = {}, seed = 1) {
     this.draws = new Draws(seed);
     this.options = quiet(options);
-    this.liars = new Liars(this.options, this.draws, () => {});
+    this.liars = new ByzantineNodes(this.options, this.draws, () => {});
     this.network = new Network(this);
   }
 

@@ -9,7 +9,7 @@ import type { Queue } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
 import type { LinkDecision, PartitionDecision } from '../plan/plan.ts';
 import { CLIENTS, type Endpoint } from '../plan/plan.ts';
-import type { Liars } from './byzantine.ts';
+import type { ByzantineNodes } from './byzantine.ts';
 import type { Content, Message } from './message.ts';
 import type { Observation } from './observation.ts';
 
@@ -18,7 +18,7 @@ export interface NetworkHost {
   readonly queue: Queue;
   readonly draws: Draws;
   readonly options: Options;
-  readonly liars: Liars;
+  readonly liars: ByzantineNodes;
   observe(observation: Observation): void;
   deliver(message: Message): void;
 }

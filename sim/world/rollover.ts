@@ -13,7 +13,7 @@ export const ROLLOVER_CHECK_MS = 5000;
 export function withRollover(policy: Policy, { rekeySecs }: Options, wallMs: number): Policy {
   if (rekeySecs === 0) return policy;
   const old = defaultCa(policy);
-  const next = { ...old, id: SUCCESSOR, heirOf: old.id };
+  const next = { ...old, id: SUCCESSOR, successorOf: old.id };
   const heirs = [{ ca: next, sinceMs: activationMs(EPOCH_MS + rekeySecs * 1000) }];
   const family = issuingFirst({ ca: old, heirs }, wallMs).map(({ ca }) => ca);
   const isOther = (id: string): boolean => id !== old.id && id !== SUCCESSOR;

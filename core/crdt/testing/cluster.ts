@@ -47,9 +47,9 @@ export interface Node {
   name: string;
   state: ReplicaState;
   records: Map<string, Record>;
-  facts: Map<string, string>;
+  metadata: Map<string, string>;
   known: Map<number, VersionVector>;
-  backup: { records: Map<string, Record>; facts: Map<string, string> } | undefined;
+  backup: { records: Map<string, Record>; metadata: Map<string, string> } | undefined;
 }
 
 export class Cluster {
@@ -70,12 +70,12 @@ export class Cluster {
   constructor(size: number) {
     this.nodes = Array.from({ length: size }, (_, i) => {
       const state = emptyReplica(SCHEMA, `n${i}.i0`, `boot${i}`);
-      const facts = new Map<string, string>();
-      for (const [name, value] of changedMetadata(undefined, state)) facts.set(name, value!);
+      const metadata = new Map<string, string>();
+      for (const [name, value] of changedMetadata(undefined, state)) metadata.set(name, value!);
       return {
         name: `n${i}`,
         state,
-        facts,
+        metadata,
         records: new Map(),
         known: new Map(),
         backup: undefined,
@@ -127,8 +127,8 @@ export class Cluster {
     }
     for (const key of outcome.remove) node.records.delete(keyText(key));
     for (const [name, value] of changedMetadata(node.state, outcome.state)) {
-      if (value === null) node.facts.delete(name);
-      else node.facts.set(name, value);
+      if (value === null) node.metadata.delete(name);
+      else node.metadata.set(name, value);
     }
     node.state = outcome.state;
   }
@@ -219,7 +219,7 @@ export class Cluster {
   /** A restart from what is durable. */
   restart(node: Node, isSure: boolean): void {
     const boot = `reboot${this.unique()}`;
-    const state = replicaFrom(SCHEMA, node.facts, boot) as ReplicaState;
+    const state = replicaFrom(SCHEMA, node.metadata, boot) as ReplicaState;
     node.known.clear();
     node.state = state;
     this.keep(node, beginScrub(state));

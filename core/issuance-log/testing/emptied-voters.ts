@@ -21,7 +21,7 @@ function grown(early: readonly string[], late: readonly string[]): Cluster {
 
 export function empty(cluster: Cluster, node: string): void {
   const voteFile = cluster.rig(node).voteFile!;
-  cluster.restart(node, { policy: { log: { ...LOG, voteFile: voteFile } } });
+  cluster.restart(node, { policy: { log: { ...LOG, voteFile } } });
 }
 
 /** All `count` voters of an early batch lose their databases, and must learn it from later members. */

@@ -16,7 +16,7 @@ export const LIMITS = {
   sealedBytes: 4_000_000,
   inflatedBytes: 8_000_000,
 };
-export const [ALICE, BOB, EVE, STRANGER] = ['alice', 'bob', 'eve', 'stranger'].map((name) => {
+export const [ALICE, BOB, EVE, UNIDENTIFIED] = ['alice', 'bob', 'eve', 'stranger'].map((name) => {
   return makeNodeKeys(`http://${name}.test`, NOW);
 }) as [NodeKeys, NodeKeys, NodeKeys, NodeKeys];
 export const CALL: FastCall = { kind: 'redeem', nonces: ['nonce'], ask: 1 };

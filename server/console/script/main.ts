@@ -6,7 +6,7 @@
 /** Tells the server that nobody has touched anything, so that an idle session ends. */
 const BACKGROUND: HeadersInit = { Accept: 'text/html', 'Akamu-Background': '1' };
 /** After that the page says that it shows something old. */
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 const COPIED_MS = 1_500;
 /** What the server says only once, and what belongs to it. */
 const SECRETS = ['token', 'secret'];
@@ -151,7 +151,7 @@ function keepAlive({ id, dataset }: HTMLElement): void {
 }
 
 async function renew(id: string): Promise<void> {
-  const asked = { headers: BACKGROUND, signal: AbortSignal.timeout(PATIENCE_MS) };
+  const asked = { headers: BACKGROUND, signal: AbortSignal.timeout(TIMEOUT_MS) };
   const response = await fetch(location.href, asked).catch(() => undefined);
   const current = document.getElementById(id)!;
   current.classList.toggle('stale', response?.ok !== true);
