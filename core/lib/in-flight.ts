@@ -1,4 +1,4 @@
-// What is under way, by ticket: members come and go thousands of times a second.
+// Requests in flight, by number. Entries come and go thousands of times a second.
 // V8's Map replaces its table every few insertions, and the old one keeps its entries and points
 // at the next. Once a table has reached the old generation, every table since, and whatever was in
 // it, outlives the scavenger. So entries are boxes, emptied when a member leaves.

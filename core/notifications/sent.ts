@@ -1,6 +1,6 @@
-// Of what operators have been told, by mail or otherwise: kept for the whole cluster, so that whoever is
-// on duty next does not tell it again.
-// Invariant: moments only grow.
+// Records which notifications have been sent, for the whole cluster, so that the next node to hold
+// the jobs lease does not send them again.
+// Invariant: the recorded times only increase.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';

@@ -22,7 +22,7 @@ test('defects have names of their own and name checkers that there are', () => {
 });
 
 test('a build without a defect is not caught', () => {
-  const sound = { ...MUTANTS[0]!, build: (build: never) => build };
+  const sound = { ...MUTANTS[0]!, build: (build: never) => build, patches: [] };
   assert.is(prove(sound as never, 1, 2).seeds, undefined);
 });
 

@@ -5,17 +5,9 @@
 import type { Effect } from '../../core/contract/effect.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { caOf, orderSpec, registerMember, storedStatus } from '../../core/object/records.ts';
-import { bodyOf } from '../actor/exchange-facts.ts';
+import { done } from '../../core/runtime/result.ts';
 import { withClosedNames } from '../world/rules.ts';
-import {
-  type Members,
-  type Mutant,
-  onAnswer,
-  onEffect,
-  onInput,
-  onRecord,
-  onStep,
-} from './mutant.ts';
+import { type Members, type Mutant, onEffect, onInput, onRecord, onStep } from './mutant.ts';
 
 export const RULES: readonly Mutant[] = [
   {
@@ -94,9 +86,10 @@ export const RULES: readonly Mutant[] = [
     catchers: ['leases'],
     seeds: 2,
     options: { operatorsPerHour: 1800 },
-    build: onAnswer((response) => {
-      if (bodyOf(response)['isOurs'] !== false) return response;
-      return { ...response, body: '{"isOurs":true}' };
+    build: onEffect(() => (effect) => {
+      const isDuty =
+        effect.kind === 'result' && effect.result.ok && 'isOurs' in effect.result.value;
+      return [isDuty ? { ...effect, result: done({ isOurs: true }) } : effect];
     }),
   },
   {
