@@ -46,7 +46,7 @@ export const kv = {
   leases: { kv: null },
 } satisfies Module;
 
-interface Named {
+export interface Named {
   readonly key: string;
 }
 
