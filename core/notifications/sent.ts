@@ -13,7 +13,7 @@ export const NOTICE = kind('notice', { fields: { told: field.max, over: field.ma
 
 const ID = /^[\x21-\x7e]{1,200}$/;
 
-/** When operators were last told of something, and when it was last seen to be over, Unix ms. */
+/** When a notification was last sent and when its cause was last seen resolved, in Unix ms. */
 export function toldIn({ fields }: Pick<Record, 'fields'>): {
   readonly toldMs: number;
   readonly overMs: number;

@@ -14,7 +14,7 @@ import { revokeSerial } from './revoke.ts';
 
 export interface AdvanceCommand {
   readonly serials: readonly string[];
-  /** Those that `replacedIn` found to be replaced. */
+  /** The serial numbers that `replacedIn` found to be replaced. */
   readonly replaced: readonly string[];
   /** The time that deadlines are compared with, Unix ms. */
   readonly atMs: number;

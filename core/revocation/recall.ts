@@ -1,9 +1,8 @@
-// Recalls: an operator wants certificates renewed now, since a key, a CA or the way to issue was bad, and
-// revoked later or once they are replaced. Clients hear of it as renewal information (RFC 9773 §4.2).
-// A recall is written into each of its certificates: so all nodes say the same, and a certificate
-// that is issued later is never part of it. That a recall was ended stands in one record first: so nothing
-// of it is revoked any more while many certificates are yet to be written.
-// Invariant: nothing is revoked here.
+// Recalls (forced renewal): after a problem with a key, a CA or the issuance process, an operator
+// has certificates renewed now, and revoked later or once replaced. Clients learn of it through ARI
+// (RFC 9773 §4.2). A recall is written into each of its certificates, so all nodes agree and later
+// certificates are never part of it. Ending a recall first writes a single record, which stops its
+// revocations while the certificates are still being updated. Invariant: nothing is revoked here.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
@@ -22,7 +21,7 @@ import { isValid } from './replacement.ts';
 export type RecallCommand =
   | {
       readonly kind: 'recall';
-      /** Its name. */
+      /** The name of the recall. */
       readonly recall: string;
       readonly serials: readonly string[];
       readonly reason: number;
@@ -34,10 +33,10 @@ export type RecallCommand =
       readonly kind: 'end-recall';
       readonly recall: string;
       readonly serials: readonly string[];
-      /** From now on nothing of it is revoked, also of what is written only later. */
+      /** Stops all revocations under this recall, even of certificates that are updated later. */
       readonly isWhole?: true;
     }
-  /** Others have taken the place of these. */
+  /** Marks these certificates as replaced. */
   | { readonly kind: 'note-replaced'; readonly serials: readonly string[] };
 
 const ID = /^[A-Za-z0-9_-]{1,64}$/;
@@ -84,7 +83,7 @@ function faultOf(command: RecallCommand): Refusal | undefined {
     );
   }
   const { explanationUrl: url } = command;
-  // Clients print it: what is no URL could be anything (RFC 9773 §4.2).
+  // Clients display this, so it must be a URL and not arbitrary text (RFC 9773 §4.2).
   if (url === undefined || (/^https?:\/\/[\x21-\x7e]+$/.test(url) && url.length <= MAX_URL)) {
     return undefined;
   }
@@ -95,18 +94,18 @@ function faultOf(command: RecallCommand): Refusal | undefined {
   );
 }
 
-/** No clock decides whether it comes after the beginning: that one may have been ahead. */
+/** The end is never recorded before the start, even if the starting node's clock was ahead. */
 function endWhole(tx: Transaction, recall: string): void {
   const { kind, id } = endKey(recall);
   tx.put(kind, id, { over: Math.max(timestampMs(tx.timestamp()), begunMs(findEnd(tx, recall))) });
 }
 
-/** Of the certificates that were recalled last. */
+/** The start time of the most recently recalled certificates. */
 function begunMs(end: Draft | undefined): number {
   return Number(end?.fields['told'] ?? 0);
 }
 
-/** False when it stands so already. */
+/** Returns false if the certificate is already in that state. */
 function write(tx: Transaction, certificate: Draft, command: RecallCommand): boolean {
   const { id, fields } = certificate;
   const before = recallOf(certificate);
@@ -118,7 +117,7 @@ function write(tx: Transaction, certificate: Draft, command: RecallCommand): boo
   if (command.kind === 'end-recall') {
     if (before === undefined || before.id !== command.recall) return false;
     const end = findEnd(tx, command.recall);
-    // Another one of this name has begun since.
+    // A new recall with the same name has started since.
     if (end?.fields['over'] !== undefined && !isEnded(before, end)) return false;
     const over = { ...before, isOver: true };
     tx.put('certificate', id, { recall: last(fields['recall'], tx.timestamp(), over) });

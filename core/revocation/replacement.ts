@@ -7,7 +7,7 @@ import type { Draft, Record } from '../crdt/record.ts';
 import { recallOf } from '../object/recall.ts';
 import { certificateSpec, issuedMsOf, storedStatus } from '../object/records.ts';
 
-/** A certificate, reduced to the facts that decide replacement. */
+/** A certificate, reduced to the fields that decide replacement. */
 export interface Candidate {
   readonly id: string;
   readonly fleet: string;

@@ -51,7 +51,7 @@ export function revokeSerial(tx: Transaction, command: RevokeCommand, by: string
   const isNew =
     isWanted &&
     revoke(tx, certificate, reason, { by, ...(recall !== undefined && { via: 'recall' }) });
-  // Where another is to take its place the renewals go on, unless all of them have a lost key.
+  // STAR renewals continue if the certificate is being replaced, unless their key is compromised.
   const isReplaced = reason === REVOCATION_REASONS.superseded || recall !== undefined;
   const goesOn = isReplaced && reason !== REVOCATION_REASONS.keyCompromise;
   if (isNew && !goesOn) cancelWith(tx, certificate);

@@ -1,5 +1,5 @@
-// What operators can ask about accounts and the external keys with which they are opened.
-// Invariant: whether it makes sense, the core says. Never here: secrets of keys, but of one that is just being made.
+// Admin routes for ACME accounts and EAB keys. Invariant: the core validates each command, and an
+// EAB key's secret is returned only when the key is created.
 
 import { randomBytes } from 'node:crypto';
 import { done } from '../../core/runtime/result.ts';

@@ -1,5 +1,5 @@
-// What operators can ask about the audit log. Invariant: nobody can change it here.
-// Never here: what gets into it (server/node/audit-log.ts).
+// Admin routes for the audit log. Invariant: they are read-only. Never here: writing to the audit
+// log (server/node/audit-log.ts).
 
 import { done } from '../../core/runtime/result.ts';
 import { auditChain, findAudit, headsOf } from '../records/audit.ts';

@@ -1,5 +1,5 @@
-// What operators can ask about the CAs: what was signed for them after their files were made.
-// Invariant: keys travel sealed only. Never here: signing with the key of a root (server/cli).
+// Admin routes for the certificates and root CRLs added to a CA after it was created. Invariant:
+// private keys are only sent encrypted. Never here: signing with the root key (server/cli).
 
 import { type Route, route } from './route.ts';
 import { ADDED_CA_FILE, CA_FILES } from './schemas/ca.ts';
@@ -34,7 +34,7 @@ export const CA_ROUTES: readonly Route[] = [
         doc: 'The encrypted private key, if the intermediate CA has a new key.',
       },
     },
-    // Whether the certificate above has signed it is found out when the CA is opened with it.
+    // The issuer's signature is verified later, when the CA is opened with this file.
     run: ({ node, params, body }) => node.command({ kind: 'add-ca-file', ...params, ...body }),
   }),
 ];

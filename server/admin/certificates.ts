@@ -1,4 +1,4 @@
-// What operators can ask about certificates. Invariant: whether it makes sense, the core says.
+// Admin routes to search and revoke certificates. Invariant: the core validates each command.
 
 import { isWithin } from '../../core/contract/role.ts';
 import type { Refusal } from '../../core/runtime/result.ts';
@@ -163,7 +163,7 @@ export const CERTIFICATE_ROUTES: readonly Route[] = [
   }),
 ];
 
-/** Throws `answer` to whoever may see other CAs only than that of a certificate. */
+/** Throws `answer` if the certificate's CA is not one of the caller's `cas`. */
 function within<T extends { readonly ca: string }>(
   cas: readonly string[] | undefined,
   shown: T | undefined,

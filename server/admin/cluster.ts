@@ -1,5 +1,5 @@
-// What operators can ask about the cluster: how it stands, who this node is, who belongs to it.
-// Invariant: whoever asks one node hears of all.
+// Admin routes for cluster status, this node's identity, and membership. Invariant: any one node
+// reports on all of them.
 
 import { SINGLE_NODE } from '../../core/cluster/commands.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
@@ -114,7 +114,7 @@ function descriptorIn(body: object): NodeDescriptor {
   throw new Mistake(`invalid node identity: ${read.fault}`, fix);
 }
 
-/** Whether a member answers where it is called: asked now, since the last exchange may be long ago. */
+/** Whether a member responds at its URL. Checks now, because the last sync may be old. */
 async function isThere({ command, cluster }: OperatorSide, node: string): Promise<boolean> {
   const answer = cluster && (await command({ kind: 'status' }));
   if (!answer?.ok) return false;
@@ -125,8 +125,8 @@ async function isThere({ command, cluster }: OperatorSide, node: string): Promis
 }
 
 /**
- * The core knows no clock but its own, and of those it misses only that they are missing: how far
- * clocks are off is added here, whether a sync is overdue, and what is wrong at a URL.
+ * Adds the details that the core does not have: each peer's clock skew, whether a sync is overdue,
+ * and the connection error for each failing URL.
  */
 function withReasons(
   status: ValueOf<'status'>,

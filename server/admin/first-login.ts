@@ -1,6 +1,6 @@
-// The one-time link by which whoever starts a new server becomes its first administrator, in a browser.
-// Invariant: it works once, for an hour, in the process that has printed it, and only while there is
-// no operator (the core sees to that).
+// The one-time login link that a new server prints, for creating the first administrator in a
+// browser. Invariant: it works once, for an hour, in the process that printed it, and only while
+// there is no operator (the core enforces that).
 
 import { hash, randomBytes } from 'node:crypto';
 
@@ -10,7 +10,7 @@ export class FirstLogin {
   #hash: string | undefined;
   #untilMs = 0;
 
-  /** The secret of a new link; an older one is void. */
+  /** Returns the secret for a new link, and invalidates the previous one. */
   open(nowMs: number): string {
     const secret = randomBytes(24).toString('base64url');
     this.#hash = hash('sha256', secret, 'base64url');

@@ -1,14 +1,14 @@
-// How the command line of this host shows that it may do everything: it can read the key of the CA.
-// What it sends is a MAC over the very request, under a key derived from that one.
-// Invariant: whoever gets hold of a proof can repeat that request for a short time, and nothing else.
+// Authenticates the CLI on this host. It gets full access by proving that it can read the CA key:
+// it sends a MAC over the request, under a key derived from the CA key. Invariant: a stolen proof
+// can only replay that same request, and only for a short time.
 
 import { createHmac, hash, timingSafeEqual } from 'node:crypto';
 
-/** The label under which a CA key yields the key of the MAC. */
+/** The label for deriving the MAC key from the CA key. */
 export const HOST_LABEL = 'commands of this host v1';
 export const HOST_SCHEME = 'Akamu-Host';
 
-/** Both clocks are the same one. */
+/** No allowance for skew: client and server share a clock. */
 const LIFETIME_MS = 60_000;
 
 interface Said {

@@ -1,9 +1,8 @@
-// Operators for whom too many wrong tokens were shown, one after the other. What is locked out then is
-// wrong tokens, and never the operator: his id is no secret, so anybody could keep him away in the night
-// in which he is needed. Nor would it protect him, since nobody guesses 256 random bits. But each wrong
-// token has all nodes asked whether they know it, and that is what a lockout ends.
-// Invariant: it counts on this node and in this process only, and for a bounded number of ids, the
-// longest known going first.
+// Lockouts after too many consecutive wrong tokens for an operator. Only wrong tokens are locked
+// out, never the operator: operator IDs are not secret, so anyone could lock an operator out during
+// an incident, and a 256-bit token cannot be guessed anyway. The point is that each unknown token
+// triggers a query to all nodes, and a lockout stops those queries. Invariant: counts are local to
+// this process, for a bounded number of IDs (the oldest is evicted first).
 
 export interface LockoutSettings {
   readonly maxFailures: number;
@@ -20,13 +19,13 @@ const MAX_ENTRIES = 1_000;
 export class Lockouts {
   readonly #entries = new Map<string, LockoutEntry>();
 
-  /** Until when wrong tokens of an operator are locked out, on the same clock; undefined: they are not. */
+  /** When the operator's lockout ends, on the clock of `nowMs`; undefined if there is none. */
   until(operator: string, nowMs: number): number | undefined {
     const entry = this.#entries.get(operator);
     return entry !== undefined && entry.untilMs > nowMs ? entry.untilMs : undefined;
   }
 
-  /** Notes a failure; true when it is the one that locks out those that follow. */
+  /** Records a failure. Returns true if it triggers a lockout. */
   failed(operator: string, { maxFailures, durationMs }: LockoutSettings, nowMs: number): boolean {
     const before = this.#entries.get(operator);
     const isAnew = before === undefined || (before.untilMs > 0 && before.untilMs <= nowMs);
@@ -39,7 +38,7 @@ export class Lockouts {
     return isOut;
   }
 
-  /** They were not in a row. A lockout goes on: whoever is the reason for it does. */
+  /** Resets the count. An active lockout stays, since the wrong tokens may still be coming. */
   succeeded(operator: string, nowMs: number): void {
     if (this.until(operator, nowMs) === undefined) this.#entries.delete(operator);
   }

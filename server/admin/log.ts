@@ -1,6 +1,6 @@
-// What operators can ask about the issuance log: which certificates this node has, and which stand where.
-// The log itself is for everybody (server/issuance-log/pages.ts); names of hosts are not.
-// Invariant: an answer is some hundred certificates at most.
+// Admin routes for the issuance log: this node's certificates and their indexes in the log. The log
+// itself is public (server/issuance-log/pages.ts), but host names are not. Invariant: a response
+// holds at most a few hundred certificates.
 
 import type { Record } from '../../core/crdt/record.ts';
 import { FORMAT } from '../../core/issuance-log/format.ts';
@@ -31,7 +31,7 @@ import {
 import { found } from './search.ts';
 
 const PAGE = 500;
-/** Certificates that a search shows. */
+/** Maximum number of search results. */
 const SHOWN = 20;
 const NOT_SEARCHED = { certificates: null, isTruncated: false };
 const NO_LOG = refusal('not_enabled', 'this node has no issuance log', 'set [mtc] enabled = true');
@@ -125,7 +125,7 @@ async function showLog(
   return { isOn: true, ...standing, signed, cosigners: cosigners(), ...matches };
 }
 
-/** The latest certificates that are meant, each with its place in the log. */
+/** The latest certificates that match `text`, each with its index in the log. */
 async function placed(
   log: LogReader,
   reader: Reader,
@@ -141,7 +141,7 @@ async function placed(
   return { certificates: await Promise.all(places), isTruncated: next !== null };
 }
 
-/** None for a record that only says what others know of a certificate. */
+/** Empty for a partial record, whose certificate body has not arrived. */
 function knownCertificate(record: Record): readonly KnownCertificate[] {
   if (record.fields['made'] === undefined) return [];
   const { der, notBeforeMs } = certificateSpec(record);

@@ -1,12 +1,12 @@
-// What mail servers hand over: answers to the mails of this CA (RFC 8823). Invariant: nothing that the
-// mail says of itself is believed without a proof. Never here: the proof (io/validate/mail-answer.ts).
+// The route to which mail servers submit replies to challenge emails (RFC 8823). Invariant: nothing
+// in an email is trusted unverified. Never here: verification (io/validate/mail-answer.ts).
 
 import { done, refusal } from '../../core/runtime/result.ts';
 import { type Route, route } from './route.ts';
 import { MAIL_REPLY_RESULT } from './schemas/orders.ts';
 import { Mistake } from './shape.ts';
 
-/** Of a mail; many have a picture below their text. */
+/** Maximum email size. Many emails have an image in their signature. */
 const MAX_MAIL = 1024 * 1024;
 const MAX_BASE64 = 4 * Math.ceil(MAX_MAIL / 3);
 

@@ -1,5 +1,5 @@
-// What operators can ask about operators. Invariant: a token is made here, shown once in the answer,
-// and forgotten. Never here: who is one (core/operators).
+// Admin routes for managing operators. Invariant: a token is generated here, returned once, and
+// never stored. Never here: operator records and authentication rules (core/operators).
 
 import { LOG_CA } from '../../core/contract/log.ts';
 import { ROLES } from '../../core/contract/role.ts';
@@ -95,7 +95,7 @@ export const OPERATOR_ROUTES: readonly Route[] = [
     does: "Replace an operator's token and end their sessions. The new token is returned only once.",
     returns: OPERATOR_WITH_TOKEN,
     run: async ({ node, params }) => {
-      // The token names its operator by id, and he may have been given by name.
+      // The token embeds the operator's ID, but the path may give a name instead.
       const answer = await node.command({ kind: 'operators' });
       if (!answer?.ok) return answer;
       const { operators } = answer.value;
@@ -128,9 +128,9 @@ function withToken(answer: Result | undefined, token: string): Result | undefine
   return answer?.ok ? done({ ...answer.value, token }) : answer;
 }
 
-/** None where all were named: he is not limited. */
+/** Validates a CA restriction. `*` yields an empty list, which means unrestricted. */
 function knownCas(cas: readonly string[], { ca, mtc }: Config): readonly string[] {
-  // A program that has found no CA does not mean all of them.
+  // A script whose lookup found no CAs must not grant access to all of them.
   if (cas.length === 0)
     throw new Mistake('"cas" must not be empty', 'list at least one CA, or send ["*"] for all CAs');
   if (cas.includes('*')) return [];
@@ -140,7 +140,7 @@ function knownCas(cas: readonly string[], { ca, mtc }: Config): readonly string[
   throw new Mistake(`unknown CA "${unknown}"`, `use one of: ${known.join(', ')}`);
 }
 
-/** Records have hashes in base64url; people copy them as tools print them. */
+/** Converts a hex fingerprint, as tools print it, to the base64url that records use. */
 function fingerprintOf(text: string): string {
   if (text === '') return '';
   const digits = text.replace(/^sha256 fingerprint=/i, '').replaceAll(':', '');

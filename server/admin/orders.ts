@@ -1,5 +1,4 @@
-// What operators can ask about orders: what clients wanted lately, and why they did not get it.
-// Invariant: it only looks.
+// Admin routes for recent orders and the reasons why they failed. Invariant: they are read-only.
 
 import { findOrders, showOrder } from '../records/orders.ts';
 import { withRequester, withRequesters } from '../records/requesters.ts';

@@ -1,6 +1,6 @@
-// What operators can ask about recalls: certificates that are to be renewed now, and revoked later.
-// Invariant: what is recalled is exactly what was named, one by one. Never here: revoking, which the
-// node on duty does (server/jobs/recalls.ts).
+// Admin routes for recalls, which have certificates renewed now and revoked later. Invariant: a
+// recall covers exactly the serial numbers listed. Never here: revocation, which the node with the
+// jobs lease performs (server/jobs/recalls.ts).
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMITS } from '../../core/contract/limits.ts';
@@ -79,12 +79,12 @@ export const RECALL_ROUTES: readonly Route[] = [
 ];
 
 const UNKNOWN = refusal('not_found', 'recall not found', 'check the name with: akamu recall list');
-/** Whoever ends one waits for so long; of more certificates the node goes on by itself. */
+/** How long a request to end a recall waits. The rest is finished in the background. */
 const TIMEOUT_MS = 2_000;
-/** After each page, in terms of what it took: clients want something of the node too. */
+/** The pause after each page, as a multiple of its duration, to leave time for clients. */
 const PAUSES = 1;
 
-/** What a part of the work has brought: `next` is where the next one begins. */
+/** The outcome of one run of `endFrom`. `next` is where to resume. */
 interface Ended {
   readonly answer: Result | undefined;
   readonly changed: number;
@@ -96,12 +96,12 @@ async function end(asked: Asked<'recall'>): Promise<Result | undefined> {
   if (!(await isRecall(asked.server.reader, recall))) return UNKNOWN;
   const { answer, changed, next } = await endFrom(asked, undefined, TIMEOUT_MS);
   if (!answer?.ok) return answer;
-  // Should it fail or the node die, the one on duty finishes it (server/jobs/recalls.ts).
+  // If this fails or the node dies, the recall job finishes the work (server/jobs/recalls.ts).
   if (next !== undefined) void endFrom(asked, next).catch(() => {});
   return done({ recall, changed, ...(next && { isEnding: true }) });
 }
 
-/** The first page is the one that ends it: from then on nothing of it is revoked. */
+/** The first page ends the recall: none of its certificates is revoked after that. */
 async function endFrom(
   { node, params: { recall }, server: { reader } }: Asked<'recall'>,
   from: Cursor | undefined,

@@ -1,5 +1,5 @@
-// A row of the table of what operators can ask (routes.ts), and what its handler gets.
-// Invariant: a handler runs only for a caller whose role allows it, with values of the row's shapes.
+// The definition of an admin route (see routes.ts) and the arguments of its handler. Invariant: a
+// handler runs only for a caller whose role allows it, and only with validated input.
 
 import { mayAct, type Role } from '../../core/contract/role.ts';
 import type { Tokenless } from '../../core/operators/tokenless.ts';
@@ -21,76 +21,76 @@ import type { Shape, Values } from './shape.ts';
 export const METHODS = ['GET', 'POST', 'PUT', 'DELETE'] as const;
 export type Method = (typeof METHODS)[number];
 
-/** Who asks, as the log and the audit log name him. */
+/** The caller, as named in the log and the audit log. */
 export interface Caller {
-  /** The name of an operator, or `local operator` for the command line of this host. */
+  /** An operator's name, or `local operator` for the CLI on this host. */
   readonly name: string;
   readonly role: Role;
-  /** The only CAs whose certificates he may see and revoke; he may do nothing else then. */
+  /** If set, the caller may only view and revoke certificates from these CAs. */
   readonly cas?: readonly string[];
-  /** Of an operator. */
+  /** The operator ID. */
   readonly id?: string;
   /** Set for a program on this host that sent no credentials to a node without operators. */
   readonly tokenless?: Exclude<Tokenless, 'denied'>;
 }
 
-/** Of whoever has yet to say who he is. */
+/** An unauthenticated caller. */
 export const NOBODY: Caller = { name: 'nobody', role: 'auditor' };
 
-/** What a handler gets. */
+/** The arguments of a handler. */
 export interface Asked<
   Params extends string = string,
   Query extends Shape = Shape,
   Body extends Shape = Shape,
 > {
   readonly who: Caller;
-  /** What stands for each `{name}` of the path, decoded. */
+  /** The decoded value of each `{name}` in the path. */
   readonly params: { readonly [name in Params]: string };
   readonly query: Values<Query>;
   readonly body: Values<Body>;
-  /** The running node, which does everything in the name of the caller; while none runs, 503. */
+  /** The running node, acting in the caller's name. Using it while stopped yields a 503. */
   readonly node: OperatorSide;
-  /** What the server does whether its node runs or not. */
+  /** Services that are available even while the node is stopped. */
   readonly server: ServerSide;
   readonly session: SessionSide;
 }
 
 export interface ServerSide {
-  /** Reads the configuration again, because an operator wants it. */
+  /** Reloads the config file at an operator's request. */
   readonly reload: (by: string) => Reloaded;
   readonly audit: Pick<AuditLog, 'report' | 'settled'>;
-  /** In force now. */
+  /** The active configuration. */
   readonly config: () => Config;
-  /** The database of the node, beside the node. */
+  /** Reads the node's database directly, bypassing the core. */
   readonly reader: Reader;
   readonly statistics: StatisticsService;
   readonly authorities: Authorities;
-  /** Of Akamu. */
+  /** The Akamu version. */
   readonly version: string;
   /** Absent unless the node's database is SQLite. */
   readonly sqlite?: SqliteInfo;
-  /** Those of the issuance log. */
+  /** The cosigners of the issuance log. */
   readonly cosigners: () => readonly CosignerStatus[];
-  /** What an answer to a mail of this CA says, and whether that can be believed. */
+  /** Parses and verifies a reply to a challenge email. */
   readonly readMailAnswer: (mail: Uint8Array) => Promise<AnswerReading>;
 }
 
-/** The session of a browser: what it begins, keeps and ends with. */
+/** Starts and ends browser sessions. */
 export interface SessionSide {
-  /** With the token of an operator. */
+  /** Logs in with an operator token. */
   readonly begin: (token: string) => Promise<Answer | undefined>;
-  /** With the secret of the link that a new server has printed. */
+  /** Logs in with the secret from the one-time link that a new server prints. */
   readonly beginFirst: (secret: string) => Promise<Answer | undefined>;
   readonly end: () => Promise<Answer | undefined>;
 }
 
 export interface Route {
   readonly method: Method;
-  /** `{name}` stands for any text without a slash. */
+  /** `{name}` matches one path segment. */
   readonly path: `/admin/${string}`;
-  /** Those above it may as well. */
+  /** The minimum role. `nobody` means that no authentication is required. */
   readonly least: Role | 'nobody';
-  /** Also for who is limited to some CAs: the handler sees to it that he gets no others. */
+  /** Also open to operators restricted to some CAs. The handler must hide the other CAs. */
   readonly isByCa?: true;
   /**
    * Before the first operator exists, programs on this host need no credentials once the node is ready.
@@ -103,15 +103,15 @@ export interface Route {
   readonly returns: Returns;
   readonly query: Shape;
   readonly body: Shape;
-  /** Of a body, where it may be longer than others. */
+  /** Overrides the default limit on the body size. */
   readonly maxBytes?: number;
-  /** Undefined when the node stopped before it was done. */
+  /** Resolves to undefined if the node stopped before it finished. */
   readonly run: (asked: Asked) => Promise<Answer | undefined>;
 }
 
 /**
- * Thrown by a handler when somebody who is limited to some CAs wants what is of another one: it is noted
- * as refused, and answered as if there were no such thing.
+ * Thrown by a handler when an operator who is restricted to some CAs requests something from
+ * another CA. It is audited as denied, and answered as not found.
  */
 export class Beyond extends Error {
   readonly answer: Refusal;
@@ -134,7 +134,7 @@ const JOINING = refusal(
   `wait until /readyz returns 200, or ${USE_CLI}`,
 );
 
-/** Why somebody may not do what a row does; undefined when he may. */
+/** Why the caller may not use this route; undefined if access is allowed. */
 export function refuseRole(
   { name, role, cas, tokenless }: Caller,
   { least, isByCa, tokenless: open }: Route,
@@ -155,7 +155,7 @@ type ParamsOf<Path extends string> = Path extends `${string}{${infer Name}}${inf
   ? Name | ParamsOf<Rest>
   : never;
 
-/** A row, whose handler is checked against its path and its shapes. */
+/** Defines a route, type-checking its handler against its path, query and body. */
 export function route<
   const Path extends `/admin/${string}`,
   const Query extends Shape = Record<never, never>,

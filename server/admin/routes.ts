@@ -1,6 +1,6 @@
-// Everything that operators can ask of the admin listener, in one table: who may, how, and what it
-// does. The documentation, the tests of roles and the listener itself are made from it.
-// Invariant: no two rows answer the same request.
+// The table of all admin API routes, each with its minimum role, parameters and handler. The docs,
+// the role tests and the listener are all derived from it. Invariant: no two routes match the same
+// request.
 
 import { ACCOUNT_ROUTES } from './accounts.ts';
 import { AUDIT_ROUTES } from './audit.ts';
@@ -35,7 +35,7 @@ export const ROUTES: readonly Route[] = [
   ...descriptionRoutes(() => ROUTES),
 ];
 
-/** The rows of a path, with what stands for its names; none: it is no path of operators. */
+/** The routes that match a path, with their parameters. Empty if it is not an API path. */
 export function routesAt(path: string): readonly Found[] {
   const segments = path.split('/');
   return PATTERNS.flatMap(({ route, parts }) => {
@@ -49,7 +49,7 @@ export function routesAt(path: string): readonly Found[] {
 
 export interface Found {
   readonly route: Route;
-  /** As they were sent, percent-encoded. */
+  /** Still percent-encoded. */
   readonly params: ReadonlyMap<string, string>;
 }
 

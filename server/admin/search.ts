@@ -1,13 +1,12 @@
-// What all searches of operators send and get alike: how long a page may be and where it begins, dates,
-// and the answer when the database has none.
-// Invariant: a value that is left empty, as forms send it, is none.
+// Shared by all admin searches: pagination, date parameters, and the responses for missing items
+// and database errors. Invariant: an empty parameter, as HTML forms send, counts as absent.
 
 import { done, type Refusal, type Result, refusal } from '../../core/runtime/result.ts';
 import { StoreError } from '../../io/store/store.ts';
 import { MAX_ITEMS, PAGE_ITEMS, type Place, readPlace } from '../records/find.ts';
 import { type Member, Mistake } from './shape.ts';
 
-/** Members of a query that ask for a page. */
+/** The query parameters for pagination. */
 export const PAGING: {
   readonly after: Member & { readonly type: 'text'; readonly optional: true };
   readonly limit: Member & { readonly type: 'integer'; readonly optional: true };
@@ -43,7 +42,7 @@ export function pagingIn(query: { readonly after?: string; readonly limit?: numb
   return { after: place, limit };
 }
 
-/** A day, which begins at midnight UTC, or a moment of it. */
+/** Parses a UTC date or time. A date alone means midnight. */
 export function timeIn(name: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const isTime = /^\d{4}-\d\d-\d\d(?:T\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?Z)?$/.test(text);
@@ -60,7 +59,7 @@ export function notFound(error: string): Refusal {
   return refusal('not_found', error, fix);
 }
 
-/** Answers with what was found. `missing`: what to say when it is nothing. */
+/** Turns a lookup into a result. `missing` is the error message if nothing was found. */
 export async function found(
   look: Promise<object | undefined>,
   missing: string = 'not found',

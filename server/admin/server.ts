@@ -1,5 +1,5 @@
-// What operators can have the server itself do. Invariant: it needs no running node.
-// Never here: what can change without a restart (server/node/reload.ts).
+// Admin routes for statistics and the configuration. Invariant: they need no running node. Never
+// here: which settings can be reloaded (server/node/reload.ts).
 
 import { done, type Result, refusal } from '../../core/runtime/result.ts';
 import { effectiveConfig } from '../../io/config/index.ts';
@@ -37,7 +37,7 @@ export const SERVER_ROUTES: readonly Route[] = [
   }),
 ];
 
-/** Lines of the file stay in the log: whoever is on this host can ask, and not all may read it. */
+/** File excerpts go only to the log: a local caller may not be allowed to read the file. */
 function answerTo(reloaded: Reloaded): Result {
   if (reloaded.ok) return done(reloaded);
   const mistakes = reloaded.mistakes.map((mistake) => ({ ...mistake, excerpt: [] }));

@@ -1,29 +1,28 @@
-// A session of an operator in a browser: all of it stands in a cookie, under a MAC whose key every
-// node of the cluster derives from that of the CA. So it is good on each of them, and no node has to
-// keep or to replicate anything while somebody looks at a page.
-// Invariant: a cookie says when it was last used and is replaced by use, so an old copy of it goes
-// idle by itself. Whether the operator is still one, the records say at every request.
+// An operator's browser session. It lives entirely in a cookie, under a MAC whose key every node
+// derives from the CA key, so it works on any node and needs no storage or replication. Invariant:
+// a cookie records its last use and is reissued when used, so an old copy times out by itself.
+// Every request also checks that the operator is still active.
 
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { OperatorProof } from '../../core/contract/operator-command.ts';
 
 export interface Session {
   readonly operator: string;
-  /** With which of his tokens it began. */
+  /** Identifies the token that the operator logged in with. */
   readonly mark: string;
   readonly sinceMs: number;
   readonly usedMs: number;
 }
 
 export interface SessionTimes {
-  /** How long it may idle until it is locked, and until it is over. */
+  /** The idle time after which a session is locked, and after which it expires. */
   readonly lockMs: number;
   readonly ttlMs: number;
 }
 
-/** However busy it is: a copy that somebody else keeps alive ends as well. */
+/** The maximum lifetime regardless of activity, so a stolen cookie cannot be kept alive. */
 const LONGEST_MS = 24 * 3_600_000;
-/** It is written anew when this part of the time until it is locked has passed. */
+/** The cookie is reissued once this fraction of `lockMs` has passed. */
 const RENEWAL = 0.1;
 const MAX_LENGTH = 512;
 
@@ -33,7 +32,7 @@ export function sealSession(key: Uint8Array, session: Session): string {
   return `${text}.${macOf(key, text)}`;
 }
 
-/** What it says, if a node of this cluster has written it. */
+/** Parses a session cookie. Undefined unless a node of this cluster issued it. */
 export function openSession(key: Uint8Array, sealed: string): Session | undefined {
   const end = sealed.lastIndexOf('.');
   if (end < 0 || sealed.length > MAX_LENGTH) return undefined;
@@ -48,7 +47,7 @@ export function proofOf({ operator, mark, sinceMs }: Session): OperatorProof {
   return { kind: 'session', operator, mark, sinceMs };
 }
 
-/** How it stands: good, good but to be written anew, locked until the token is shown again, or over. */
+/** `aged`: valid, but due to be reissued. `locked`: needs the token again. `over`: expired. */
 export function stateOf(
   { sinceMs, usedMs }: Session,
   { lockMs, ttlMs }: SessionTimes,

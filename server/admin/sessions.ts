@@ -1,5 +1,5 @@
-// What operators can ask about their own session. Invariant: a token goes in here, and comes out only
-// once, to the first administrator. Never here: whether it is right (server/http/authentication.ts).
+// Admin routes for the caller's own session. Invariant: the only token ever returned is the first
+// administrator's, once. Never here: verifying tokens (server/http/authentication.ts).
 
 import { done } from '../../core/runtime/result.ts';
 import { type Route, route } from './route.ts';

@@ -1,6 +1,6 @@
-// The shape of a body or a query, as data: what is sent is read by it, and the documentation shows it.
-// Invariant: what comes out has the type that the shape says, and no member that it does not name;
-// every refusal says what to send.
+// Declarative shapes of request bodies and queries, used for both validation and documentation.
+// Invariant: a parsed value has the declared type and no undeclared members, and every validation
+// error says what to send instead.
 
 import { isJsonObject } from '../../core/lib/json.ts';
 
@@ -8,7 +8,7 @@ interface Common {
   /** One sentence, for the documentation. */
   readonly doc: string;
   readonly optional?: true;
-  /** Shown in refusals and in the documentation. */
+  /** Shown in error messages and in the documentation. */
   readonly example: string | number | boolean | readonly string[];
 }
 
@@ -30,12 +30,12 @@ type Optional<S extends Shape> = {
   [K in keyof S]: S[K] extends { readonly optional: true } ? K : never;
 }[keyof S];
 
-/** What a shape lets through. */
+/** The type of the values that a shape accepts. */
 export type Values<S extends Shape> = {
   readonly [K in Exclude<keyof S, Optional<S>>]: ValueOf<S[K]>;
 } & { readonly [K in Optional<S>]?: ValueOf<S[K]> };
 
-/** What a caller sent that cannot be meant; the message names it and `fix` the way on. */
+/** An invalid request. The message says what is wrong, and `fix` how to correct it. */
 export class Mistake extends Error {
   readonly fix: string;
 
@@ -47,7 +47,7 @@ export class Mistake extends Error {
 
 const MAX_LENGTH = 4_096;
 
-/** Reads a JSON body; none at all is an empty one. Throws a Mistake. */
+/** Validates a JSON body, treating a missing one as `{}`. Throws a Mistake. */
 export function readBody(shape: Shape, body: unknown = {}): Values<Shape> {
   if (!isJsonObject(body)) {
     throw new Mistake('the request body must be a JSON object', bodyFix(shape));
@@ -55,13 +55,13 @@ export function readBody(shape: Shape, body: unknown = {}): Values<Shape> {
   return read(shape, new Map(Object.entries(body)), 'field');
 }
 
-/** Reads what stands behind the question mark. Throws a Mistake. */
+/** Validates a query string. Throws a Mistake. */
 export function readQuery(shape: Shape, query: URLSearchParams): Values<Shape> {
   const found = new Map<string, unknown>();
   for (const name of new Set(query.keys())) {
     const values = query.getAll(name);
     const member = Object.hasOwn(shape, name) ? shape[name] : undefined;
-    // Forms send what was left empty.
+    // HTML forms also submit fields that were left empty.
     if (member?.optional && values.every((value) => value === '')) continue;
     if (member?.type === 'texts') found.set(name, values);
     else if (values.length > 1)
@@ -97,7 +97,7 @@ function fromText(member: Member | undefined, text: string): unknown {
   return text;
 }
 
-/** Why a value is not what the member wants. */
+/** Why a value is invalid for this member; undefined if it is valid. */
 function faultOf(member: Member, value: unknown): string | undefined {
   switch (member.type) {
     case 'text': {

@@ -1,28 +1,28 @@
-// The token of an operator: what he, his scripts and his browser show to be him.
-// Invariant: a token is 256 random bits, so a hash of it can be stored without salt or stretching,
-// and no place keeps more than that hash.
+// Operator tokens, with which operators, their scripts and their browsers authenticate. Invariant:
+// a token has 256 random bits, so its hash needs no salt or stretching, and only that hash is ever
+// stored.
 
 import { hash, randomBytes } from 'node:crypto';
 import type { OperatorProof } from '../../core/contract/operator-command.ts';
 
-/** `akamu_`, 22 characters of the operator's id, 43 of the secret. Tools that look for leaks know it. */
+/** `akamu_` (for secret scanners), then a 22-character operator ID and a 43-character secret. */
 const TOKEN = /^akamu_([A-Za-z0-9_-]{22})([A-Za-z0-9_-]{43})$/;
 
 export interface NewToken {
   /** To be shown once. */
   readonly text: string;
   readonly operator: string;
-  /** What its record holds. */
+  /** The hash of the secret, as stored in the operator's record. */
   readonly credential: string;
 }
 
-/** A token for an operator, or for one that is yet to be made. */
+/** Generates a token for an existing operator or, by default, for a new operator ID. */
 export function newToken(operator: string = randomBytes(16).toString('base64url')): NewToken {
   const secret = randomBytes(32).toString('base64url');
   return { text: `akamu_${operator}${secret}`, operator, credential: credentialOf(secret) };
 }
 
-/** What a token proves; undefined when it is none. */
+/** Parses a token into a proof for the core; undefined if it is malformed. */
 export function readToken(
   text: string,
 ): Extract<OperatorProof, { readonly kind: 'token' }> | undefined {

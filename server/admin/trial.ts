@@ -1,9 +1,9 @@
-// The query by which somebody asks whether he may do what a path does, before he is asked whether he is
-// sure. Invariant: nothing is done then, and a refusal counts as one of the act itself.
-// Never here: who may do what (routes.ts).
+// The dry-run query, with which a client checks its permission before prompting for confirmation.
+// Invariant: the handler does not run, and a denial counts as a denial of the real request. Never
+// here: permissions (routes.ts).
 
 import { done, type Result } from '../../core/runtime/result.ts';
 
-/** Servers that do not know it look at the role first as well, and then refuse the query with 400. */
+/** Older servers also check the role first, and then reject the unknown query with 400. */
 export const TRIAL = 'trial=true';
 export const ALLOWED: Result = done({ allowed: true });

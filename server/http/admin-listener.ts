@@ -1,5 +1,5 @@
-// The paths of the admin listener that peers and operators call: which caller is which.
-// Invariant: every request gets one answer, also when answering it fails.
+// Dispatches requests on the admin listener to peer endpoints, the admin API or the web console.
+// Invariant: every request gets exactly one response, even if its handler fails.
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { responseOf } from '../../core/contract/admin-response.ts';
@@ -19,13 +19,13 @@ import { send } from './http.ts';
 import { OperatorRoutes } from './operator.ts';
 import type { Refusals } from './refusals.ts';
 
-/** What is there to answer with. */
+/** The dependencies of the listener. */
 export interface AdminViews extends Omit<AuthenticationOptions, 'view' | 'report'> {
   readonly gossip: () => PeerView;
   readonly operator: () => OperatorView;
   readonly server: ServerSide;
   readonly refusals: Refusals;
-  /** The page of a path, if it is one: see server/console. */
+  /** Renders the web console page at this path, if there is one (server/console). */
   readonly pages: (
     path: string,
     message: IncomingMessage,
@@ -33,7 +33,7 @@ export interface AdminViews extends Omit<AuthenticationOptions, 'view' | 'report
   ) => Promise<WebResponse> | undefined;
 }
 
-/** Takes a request, unless its path is none of these: then it says false. */
+/** Handles a request, or returns false if it does not serve that path. */
 export type GossipListener = (
   path: string,
   message: IncomingMessage,

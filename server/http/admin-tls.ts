@@ -1,7 +1,6 @@
-// TLS of the admin listener, for operators on other hosts: a certificate that the CA issues to this
-// server for all names and addresses by which it can be called.
-// Invariant: it is issued when somebody first wants it, and a CA whose certificates TLS cannot use
-// takes nothing from the rest.
+// TLS on the admin listener, for remote operators. The CA issues this server a certificate for all
+// of its names and addresses. Invariant: the certificate is issued on first use, and if TLS cannot
+// use this CA's certificates, everything else keeps working.
 
 import type { Server, ServerOptions } from 'node:https';
 import { createServer, type Server as TlsServer } from 'node:tls';
@@ -35,7 +34,7 @@ export class AdminTls {
     this.#options = options;
   }
 
-  /** What takes TLS connections; undefined while there is no certificate. */
+  /** The server for TLS connections; undefined while there is no certificate. */
   readonly server = (): TlsServer | undefined => {
     if (this.#server === undefined && performance.now() - this.#failedMs > RETRY_MS) {
       try {
@@ -61,12 +60,12 @@ export class AdminTls {
     const own = { ...config, baseUrl, formerBaseUrls, tls };
     const clients = (): ServerOptions => {
       const { chainPem, rootPem = '' } = issuing();
-      // Browsers offer only client certificates below one of these, and else ask nobody for one.
+      // Browsers offer only client certificates that chain to these, and don't prompt otherwise.
       return { requestCert: true, rejectUnauthorized: false, ca: chainPem + rootPem };
     };
     const source = identitySource(own, issuing, issued);
     this.#tls = new ListenerTls(own, source, log, clients, isWithdrawn);
-    // Whoever connects and says nothing would stay for two minutes.
+    // By default, a client that connects and sends nothing stays for two minutes.
     const handshakeTimeout = HTTP_LIMITS.handshakeMs;
     const server = createServer({ ...this.#tls.options, handshakeTimeout });
     this.#tls.keep(server as Server);
@@ -78,7 +77,7 @@ function urlOf(host: string): string {
   return `https://${host.includes(':') && !host.startsWith('[') ? `[${host}]` : host}`;
 }
 
-/** A machine can have names that no certificate may. */
+/** A host can have names that are not valid in a certificate. */
 function isCertifiable(url: string): boolean {
   try {
     return hostOf(url).value !== '';

@@ -1,5 +1,5 @@
-// The admin listener: is the process alive, is the node ready, its metrics, and its cluster. Invariant: none of
-// it is on the public listener but the two health questions. Never here: anything a client needs.
+// The admin listener: liveness, readiness, metrics and cluster traffic. Invariant: of these, only
+// the two health checks are also public. Never here: anything that ACME clients need.
 
 import type { RequestListener, Server } from 'node:http';
 import { responseOf } from '../../core/contract/admin-response.ts';
@@ -33,7 +33,7 @@ const UNKNOWN_ROUTE = responseOf(
   ),
 );
 
-/** A server of everything the admin listener answers. */
+/** Creates the server for the admin listener. */
 export function adminServer(
   engine: Engine,
   metrics: () => string,
@@ -52,7 +52,7 @@ export function adminServer(
   }, log);
 }
 
-/** A server for other nodes alone. */
+/** Creates a server for peer traffic only. */
 export function peerServer(engine: Engine, gossip: GossipListener, log: Log): Server {
   return createServer(
     withHealth(engine, (message, reply) => {
@@ -63,7 +63,7 @@ export function peerServer(engine: Engine, gossip: GossipListener, log: Log): Se
   );
 }
 
-/** Puts the health questions in front of another listener. */
+/** Serves the health checks, and passes other requests to `next`. */
 export function withHealth(engine: Engine, next: RequestListener): RequestListener {
   const pages = healthPages(engine, () => undefined);
   return (message, reply) => {

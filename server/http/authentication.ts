@@ -1,7 +1,7 @@
-// Who asks: finds the operator behind a request to the admin listener, by his token, by the session of
-// his browser, or as whoever can read the key of the CA on this host.
-// Invariant: what is shown in clear over a network proves nothing; a node never counts as an operator.
-// Never here: what somebody may do (server/admin/routes.ts), what makes an operator (core/operators).
+// Authenticates requests to the admin listener: by operator token, session cookie, client
+// certificate, or proof that a local caller can read the CA key. Invariant: credentials sent over a
+// network in plaintext prove nothing, and a node never counts as an operator. Never here:
+// permissions (server/admin/routes.ts), operator records (core/operators).
 
 import type { IncomingMessage } from 'node:http';
 import { statusOf } from '../../core/contract/admin-response.ts';
@@ -31,19 +31,19 @@ export interface AuthenticationOptions {
   readonly secret: (label: string) => Uint8Array;
   readonly settings: () => AdminConfig;
   readonly first: FirstLogin;
-  /** By which this host is called, beside its addresses. */
+  /** The host names of this machine. */
   readonly names: readonly string[];
   readonly report: Report;
 }
 
-/** Somebody, with what his browser is to keep from now on; or why he is nobody. */
+/** The caller and any new session cookie, or the reason why authentication failed. */
 export type Identified =
   | { readonly who: Caller; readonly cookie?: string }
   | { readonly refused: Refusal };
 
 type Known = Omit<ValueOf<'identify'>, 'cas'> & Pick<Caller, 'cas'>;
 
-/** Who has made the first operator, for the log. */
+/** Logged as the creator of the first operator. */
 const LINK = 'login link';
 const SESSION_LABEL = 'sessions of operators v1';
 const LOCAL: Caller = { name: 'local operator', role: 'administrator' };
@@ -64,11 +64,11 @@ export class Authentication {
     this.#cookie = new SessionCookie(() => options.secret(SESSION_LABEL));
   }
 
-  /** Undefined when the node stopped meanwhile. `body`: as it came. */
+  /** `body` is the raw request body. Resolves to undefined if the node has stopped. */
   async identify(message: IncomingMessage, body: Uint8Array): Promise<Identified | undefined> {
     const { authorization } = message.headers;
     if (authorization?.startsWith(`${HOST_SCHEME} `)) {
-      // One made with the key of another CA, in another folder, is none.
+      // A proof made with another CA's key (from another directory) counts as no credentials.
       return this.#isOfHost(message, body) ? { who: LOCAL } : this.#ofNobody(message);
     }
     if (authorization !== undefined) {
@@ -79,11 +79,11 @@ export class Authentication {
     if (session !== undefined) return this.#ofSession(message, session);
     const proof = certificateIn(message, Date.now());
     const known = proof && (await this.#find(proof));
-    // Others have client certificates too, and browsers send them.
+    // An unknown client certificate is not an error: browsers send unrelated ones too.
     return known !== undefined && 'id' in known ? { who: known } : this.#ofNobody(message);
   }
 
-  /** Begins the session of an operator who shows his token. */
+  /** Starts a session for an operator who presents a token. */
   async begin(message: IncomingMessage, token: string): Promise<Answer | undefined> {
     const known = await this.#ofToken(message, token);
     if (known === undefined || !('id' in known)) return known?.refused;
@@ -91,7 +91,7 @@ export class Authentication {
     return this.#welcome(message, known);
   }
 
-  /** Makes whoever has the link the first administrator, and shows him his token. */
+  /** Makes the holder of the login link the first administrator, and returns their token. */
   async beginFirst(message: IncomingMessage, secret: string): Promise<Answer | undefined> {
     const { first, settings } = this.#options;
     if (!first.isGood(secret, Date.now())) {
@@ -127,7 +127,7 @@ export class Authentication {
     return withCookie(done({ ended: true }), this.#cookie.none);
   }
 
-  /** Whether akamu was run here by somebody who can read the key of the CA. */
+  /** Whether the request comes from a local process that can read the CA key. */
   #isOfHost(message: IncomingMessage, body: Uint8Array): boolean {
     const { method = 'GET', url: target = '/', headers } = message;
     const key = this.#options.secret(HOST_LABEL);

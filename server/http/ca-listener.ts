@@ -1,7 +1,7 @@
-// The listener without TLS: revocation lists and the certificates of the CA, which clients fetch
-// before they can trust anything (RFC 5280 §8 warns of lists behind TLS of the same CA).
-// Invariant: nothing that a client signs or that names an account passes here. Never here: what is
-// under /ca/ (core/contract/ca-paths.ts).
+// The plain-HTTP listener for CRLs and CA certificates, which clients fetch before they can trust
+// anything (RFC 5280 §8 warns against serving a CRL over TLS that depends on the same CA).
+// Invariant: no signed request or account data passes through here. Never here: the resources under
+// /ca/ (core/contract/ca-paths.ts).
 
 import type { RequestListener, Server } from 'node:http';
 import type { Log } from '../../io/log.ts';
@@ -10,7 +10,7 @@ import { NOT_FOUND, USE_GET, withHealth } from './admin.ts';
 import { createServer, send } from './http.ts';
 import { isOcspPost } from './ocsp.ts';
 
-/** A server that hands reads under /ca/ to `next`, OCSP too, and answers the health questions. */
+/** Creates a server that answers health checks and passes /ca/ reads and OCSP to `next`. */
 export function caServer(engine: Engine, next: RequestListener, log: Log): Server {
   return createServer(
     withHealth(engine, (message, reply) => {

@@ -1,7 +1,6 @@
-// Where a request to the admin listener comes from: this very host or another one, a program or a
-// page in a browser, and whose page.
-// Invariant: a connection from another host never counts as local, and what another web site has a
-// browser send is forged, whatever cookies come along.
+// Determines where a request to the admin listener comes from: this host or another, a program or a
+// web page, and which site. Invariant: a remote connection never counts as local, and a cross-site
+// request counts as forged, whatever cookies it carries.
 
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
@@ -11,18 +10,18 @@ import type { OperatorProof } from '../../core/contract/operator-command.ts';
 type Proof = Extract<OperatorProof, { readonly kind: 'certificate' }>;
 
 /**
- * Whether the other end has hung up so soon that nobody can say any more who it was. A Unix socket has no
- * addresses either, but no port of ours.
+ * Whether the client disconnected before its address could be read. A Unix socket has no remote
+ * address either, but it also has no local port.
  */
 export function isGone({ socket }: IncomingMessage): boolean {
   const { remoteAddress, localPort, destroyed } = socket;
   return remoteAddress === undefined && (destroyed || localPort !== undefined);
 }
 
-/** Asked while a connection is there: one that is gone has no addresses, as if it were a Unix socket. */
+/** Cached while the connection is open: a closed one has no addresses, like a Unix socket. */
 const HERE = new WeakMap<Socket, boolean>();
 
-/** Whether the connection begins on this host: through loopback, an own address or a Unix socket. */
+/** Whether the connection is local: over loopback, one of our addresses, or a Unix socket. */
 export function isFromHere({ socket }: IncomingMessage): boolean {
   const isHere = HERE.get(socket) ?? (!socket.destroyed && beginsHere(socket));
   HERE.set(socket, isHere);
@@ -30,9 +29,9 @@ export function isFromHere({ socket }: IncomingMessage): boolean {
 }
 
 function beginsHere({ remoteAddress, localAddress, localPort }: Socket): boolean {
-  // A Unix socket has no addresses: who may open it, its mode has decided.
+  // A Unix socket has no addresses; its file mode controls access.
   if (remoteAddress === undefined) return localPort === undefined;
-  // A host that calls an address of its own does so from that address.
+  // A host that connects to one of its own addresses uses it as the source address too.
   return isLoopback(remoteAddress) || remoteAddress === localAddress;
 }
 
@@ -40,12 +39,12 @@ export function isEncrypted({ socket }: IncomingMessage): boolean {
   return (socket as Partial<TLSSocket>).encrypted === true;
 }
 
-/** Browsers say of every request that a page has made where the page is from. */
+/** Browsers add these headers to requests that a page makes. */
 export function isFromPage({ headers }: IncomingMessage): boolean {
   return headers.origin !== undefined || headers['sec-fetch-site'] !== undefined;
 }
 
-/** Whether a page of another web site has it sent; a person who types the address is no page. */
+/** Whether this is a cross-site request. A URL typed into the address bar is not. */
 export function isForged({ method, headers }: IncomingMessage): boolean {
   const { origin, host, 'sec-fetch-site': site } = headers;
   if (site !== undefined) return site !== 'same-origin' && !(site === 'none' && method === 'GET');
@@ -53,9 +52,9 @@ export function isForged({ method, headers }: IncomingMessage): boolean {
 }
 
 /**
- * Whether the address that was asked for can be known to no name server but ours. A name that belongs
- * to somebody else can lead here too, and then a browser takes his page for one of this server. A page
- * can change the language that a browser names, but not have it name none, as most programs do.
+ * Guards against DNS rebinding, where a foreign name points here and the browser treats that site's
+ * page as ours: the Host header must be one that no outside DNS server controls. Requests without
+ * Accept-Language come from programs, since a page can change that header but not remove it.
  */
 export function isOwnAddress({ headers }: IncomingMessage, names: readonly string[]): boolean {
   if (headers['accept-language'] === undefined) return true;
@@ -64,7 +63,7 @@ export function isOwnAddress({ headers }: IncomingMessage, names: readonly strin
   return isAddress || !name.includes('.') || names.includes(name);
 }
 
-/** The certificate whose key the caller has shown to have, unless it has expired. */
+/** The client certificate from the TLS handshake, unless it has expired. */
 export function certificateIn({ socket }: IncomingMessage, nowMs: number): Proof | undefined {
   const found = (socket as Partial<TLSSocket>).getPeerX509Certificate?.();
   // A date that cannot be parsed fails the comparison.
@@ -88,7 +87,7 @@ function isLoopback(remoteAddress: string): boolean {
   return plain === '::1' || /^127\.\d+\.\d+\.\d+$/.test(plain);
 }
 
-/** What stands behind the question mark. Not every target is a URL: programs may send `//`. */
+/** The query string. Avoids URL parsing, because programs may send targets such as `//`. */
 export function searchOf({ url = '' }: IncomingMessage): string {
   return url.split('?').slice(1).join('?');
 }

@@ -1,7 +1,7 @@
-// The format of a certificate chain that a client asks for (RFC 8555 §7.4.2). Besides plain PEM there is
-// one that begins with what TLS servers use to choose a certificate (draft-ietf-tls-trust-anchor-ids,
-// Certificate Properties): of certificates out of the log, the id of their CA.
-// Invariant: clients that do not ask for it, and all other certificates, get plain PEM.
+// Negotiates the format of a certificate chain (RFC 8555 §7.4.2). Besides plain PEM, a chain can
+// start with properties that TLS servers use to select a certificate
+// (draft-ietf-tls-trust-anchor-ids, Certificate Properties): for Merkle Tree certificates, the
+// trust anchor ID. Invariant: all other certificates, and clients that don't ask, get plain PEM.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { uint, vector } from '../../core/issuance-log/presentation.ts';
@@ -15,7 +15,7 @@ const PLAIN = 'application/pem-certificate-chain';
 const WITH_PROPERTIES = `${PLAIN}-with-properties`;
 const TRUST_ANCHOR_ID = 0;
 
-/** `accept`: the header of the client. */
+/** `accept` is the client's Accept header. */
 export function chainAsAsked(accept: string | undefined, response: WebResponse): WebResponse {
   if (accept === undefined || !isAsked(accept)) return response;
   const at = response.headers.findIndex(([, value]) => value === PLAIN);

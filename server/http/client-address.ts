@@ -1,6 +1,6 @@
-// From which address a client comes, where rules are about that: the one of its connection, or what a
-// trusted proxy says of it (X-Forwarded-For, of which each proxy writes the last entry).
-// Invariant: nobody can choose the address that he counts as, but who speaks through a trusted proxy.
+// Determines a client's address for rate limiting: that of the connection, or the one a trusted
+// proxy reports in X-Forwarded-For (to which each proxy appends an entry). Invariant: only a
+// trusted proxy can override the address of the connection.
 
 import type { IncomingMessage } from 'node:http';
 import { bytesToIp, ipToBytes } from '../../core/contract/ip-address.ts';
@@ -12,13 +12,13 @@ import {
 } from '../../core/contract/ip-network.ts';
 import type { Config } from '../../io/config/index.ts';
 
-/** Of IPv6 one customer has at least so many bits to himself. */
+/** IPv6 clients are grouped by prefix, since one customer has at least a /64. */
 const IPV6_BITS = 64;
 const MAX_HOPS = 16;
 
 export type ClientAddress = (message: IncomingMessage) => string | undefined;
 
-/** By the configuration in force; nobody's where no rule is about clients. */
+/** Follows the active configuration. Yields no address unless a per-address limit is set. */
 export function clientsBy(config: () => Config): ClientAddress {
   let known: Config | undefined;
   let address: ClientAddress = () => undefined;
@@ -34,13 +34,13 @@ export function clientsBy(config: () => Config): ClientAddress {
   };
 }
 
-/** `trusted`: networks as text. */
+/** `trusted`: the networks of the trusted proxies. */
 export function clientAddress(trusted: readonly string[]): ClientAddress {
   const networks = trusted.map((text) => parseNetwork(text)).filter((one) => one !== undefined);
   return ({ socket, headers }) => {
     const isSocket = socket.remoteAddress === undefined && socket.localPort === undefined;
     const own = bytesOf(socket.remoteAddress ?? '');
-    // Who can open a Unix socket is on this machine, and has been let in.
+    // A Unix socket peer is local and has passed the file permissions, so it is trusted.
     if (!isSocket && !(own && isTrusted(networks, own))) return own && textOf(own);
     const told = [headers['x-forwarded-for'] ?? []].flat().join(',').split(',').slice(-MAX_HOPS);
     let client = own;
@@ -58,7 +58,7 @@ function isTrusted(networks: readonly IpNetwork[], bytes: Uint8Array): boolean {
   return networks.some((network) => covers(network, bytes));
 }
 
-/** IPv4 in the form that IPv6 sockets show is IPv4; some proxies add a port, or write brackets. */
+/** Treats IPv4-mapped addresses as IPv4, and allows the port or brackets that proxies add. */
 function bytesOf(text: string): Uint8Array | undefined {
   const [, bracketed] = /^\[([^\]]+)\](?::\d+)?$/.exec(text) ?? [];
   const [, plain] = /^(?:::ffff:)?(\d+\.\d+\.\d+\.\d+)(?::\d+)?$/i.exec(bracketed ?? text) ?? [];

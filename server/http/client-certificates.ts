@@ -1,6 +1,6 @@
-// Client certificates on the ACME listener ([tls.client_auth]): which CAs they must chain to, and who is
-// let in. Invariant: a connection that is refused never reaches the HTTP server; one that shows a
-// certificate nobody vouches for is refused even where none is needed.
+// Client certificates on the ACME listener ([tls.client_auth]): the trusted CAs, and which clients
+// are admitted. Invariant: a rejected connection never reaches the HTTP server, and an untrusted
+// certificate is rejected even if client certificates are optional.
 
 import type { Server } from 'node:http';
 import type { ServerOptions } from 'node:https';
@@ -11,7 +11,7 @@ import type { Log } from '../../io/log.ts';
 import type { CertificateAuthority } from '../ca/ca.ts';
 import { Notices } from '../peer/peer-log.ts';
 
-/** What the listener asks of clients. `own`: the CAs of this server. Throws when a file is of no use. */
+/** TLS options for client authentication. `own`: our CAs. Throws if a CA file is unusable. */
 export function clientTrust(
   { tls: { clientAuth } }: Pick<Config, 'tls'>,
   own: () => readonly Pick<CertificateAuthority, 'chainPem' | 'rootPem'>[],
@@ -21,12 +21,12 @@ export function clientTrust(
   return () => {
     const ours = (): string[] => own().map(({ chainPem, rootPem = '' }) => chainPem + rootPem);
     const ca = (caFiles.length === 0 ? ours() : caFiles.map(readCertificates)).join('\n');
-    // An intermediate CA may stand alone there. Who is refused is said by `admitClients`.
+    // An intermediate may be listed without its root. `admitClients` does the rejecting.
     return { requestCert: true, rejectUnauthorized: false, ca, allowPartialTrustChain: true };
   };
 }
 
-/** Closes connections of clients that the configuration does not let in. */
+/** Closes connections from clients that the configuration does not admit. */
 export function admitClients(server: Server, { tls }: Pick<Config, 'tls'>, log: Log): void {
   const { clientAuth } = tls;
   if (clientAuth === undefined) return;

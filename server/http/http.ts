@@ -1,6 +1,6 @@
-// The HTTP edge: bytes in, a WebRequest out; a WebResponse in, bytes out. Bodies are capped while
-// they arrive, slow and idle connections are closed, and a client that goes away is forgotten.
-// Invariant: nothing of a body beyond the cap is kept.
+// The HTTP edge: parses requests into WebRequests and writes WebResponses. It limits bodies as they
+// arrive, closes slow and idle connections, and abandons requests whose client has disconnected.
+// Invariant: no body bytes beyond the limit are kept.
 
 import {
   createServer as createPlainServer,
@@ -19,38 +19,37 @@ import { isGone } from './caller.ts';
 import { chainAsAsked } from './chain-format.ts';
 import type { ClientAddress } from './client-address.ts';
 
-/** Time and size bounds of a listener, milliseconds and bytes. */
+/** A listener's timeouts and size limits, in milliseconds and bytes. */
 export const HTTP_LIMITS = {
   headersTimeoutMs: 10_000,
   requestTimeoutMs: 30_000,
   keepAliveTimeoutMs: 75_000,
-  /** Until a connection that has asked nothing is closed; longer than any answer takes. */
+  /** The idle timeout before a first request. Longer than any response takes. */
   silenceMs: 30_000,
   handshakeMs: 10_000,
-  /** How much of a refused body may still come, and how long nothing of it. */
+  /** Limits on discarding the rest of a rejected body: its size, and the idle time. */
   restBytes: 67_108_864,
   restSilenceMs: 1_000,
-  /** How often connections are held to these times. */
+  /** How often these timeouts are checked. */
   checkMs: 5_000,
   headerBytes: 16_384,
   targetLength: 2_048,
   connections: 10_000,
 } as const;
 
-/** How long a body may be, bytes. */
 export interface EdgeOptions {
   readonly maxBodyBytes: number;
   readonly client?: ClientAddress;
 }
 
-/** Told about every request that was answered. */
+/** Called for every answered request. */
 export type Observer = (
   request: { readonly method: string; readonly target: string },
   response: WebResponse,
   seconds: number,
 ) => void;
 
-/** A server for `handler`, with TLS when there is a context for it. `log`: hears where it throws. */
+/** Creates a server for `handler`, with TLS if `tls` is given. Exceptions go to `log`. */
 export function createServer(handler: RequestListener, log?: Log, tls?: ServerOptions): Server {
   const listener = guarded(handler, log);
   const options = {
@@ -69,12 +68,12 @@ export function createServer(handler: RequestListener, log?: Log, tls?: ServerOp
           listener,
         );
   server.maxConnections = HTTP_LIMITS.connections;
-  // headersTimeout begins with the first byte; a client that sends none would stay for good.
+  // headersTimeout starts at the first byte, so a client that sends none would stay forever.
   server.setTimeout(HTTP_LIMITS.silenceMs);
   return server;
 }
 
-/** One request that a listener stumbles over must not end the process, and all others with it. */
+/** An exception in one request must not crash the process and take all others with it. */
 function guarded(listener: RequestListener, log: Log | undefined): RequestListener {
   const notices = log && new Notices(log, () => performance.now(), 'node');
   return (message, reply) => {
@@ -108,12 +107,12 @@ export function edge(options: EdgeOptions, answerer: Answerer, observe: Observer
   };
 }
 
-/** Writes a response; the body of an answer to HEAD is left out by its length only. */
+/** Writes a response. For HEAD, it omits the body but keeps its Content-Length. */
 export function send(message: IncomingMessage, reply: ServerResponse, response: WebResponse): void {
   if (reply.destroyed) return;
   const { body } = response;
   const headers: string[] = [];
-  // getssl looks for "location" in every header, and the names of these hold it.
+  // getssl searches all headers for "location", which the CORS headers contain.
   const isCrossOrigin = message.headers.origin !== undefined;
   for (const [name, value] of response.headers) {
     if (isCrossOrigin || !name.startsWith('Access-Control-')) headers.push(name, value);
@@ -127,7 +126,7 @@ export function send(message: IncomingMessage, reply: ServerResponse, response: 
   const isRefusedEarly = !message.complete && hasBody(message);
   if (isRefusedEarly) headers.push('Connection', 'close');
   reply.writeHead(response.status, headers);
-  // ASCII, which nearly every answer is, is written as it stands.
+  // Nearly every response is ASCII, which needs no UTF-8 encoding.
   const encoding = bytes === body.length ? 'latin1' : 'utf8';
   const content = message.method === 'HEAD' ? '' : body;
   if (!isRefusedEarly) {
@@ -142,8 +141,8 @@ export function send(message: IncomingMessage, reply: ServerResponse, response: 
 }
 
 /**
- * Lets the rest of a refused body come, and forgets it. Many clients listen only once they have said
- * all; a connection that is closed before takes the answer with it.
+ * Reads and discards the rest of a rejected body. Many clients read the response only after they
+ * have sent everything, and would lose it if the connection closed earlier.
  */
 function passOver(message: IncomingMessage, done: () => void): void {
   let length = 0;
@@ -161,12 +160,12 @@ function passOver(message: IncomingMessage, done: () => void): void {
   message.on('data', count).once('end', end).once('close', end).resume();
 }
 
-/** One that is answered at once is not complete yet, also when nothing more will come. */
+/** A request that is answered immediately is not `complete` yet, even if it has no body. */
 function hasBody({ headers }: IncomingMessage): boolean {
   return headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0;
 }
 
-/** Whether the client has this very body, and only asks if it is still the one (RFC 9110 §13.1.2). */
+/** Whether If-None-Match shows that the client already has this body (RFC 9110 §13.1.2). */
 function isKnown({ method, headers }: IncomingMessage, response: WebResponse): boolean {
   const known = headers['if-none-match'];
   if (known === undefined || response.status !== 200 || method === 'POST') return false;
@@ -219,7 +218,7 @@ function toWebRequest(
   };
 }
 
-/** Collects a body and calls back once, also when it is refused; never when the client goes. */
+/** Reads a body and calls back once, even if it is rejected, but not if the client leaves. */
 function readBody(
   message: IncomingMessage,
   maxBytes: number,

@@ -1,6 +1,6 @@
-// Opening and closing listening sockets: TCP or Unix, with errors an operator can act on.
-// Invariant: a Unix socket is private to its owner and group, and a stale one is replaced only
-// when nobody answers on it; a file of any other kind is never touched.
+// Opens and closes TCP and Unix listening sockets, with errors that an operator can act on.
+// Invariant: a Unix socket is private to its owner and group, and is replaced only if it refuses
+// connections. Files of any other type are never touched.
 
 import { chmodSync, lstatSync, unlinkSync } from 'node:fs';
 import type { Server, ServerResponse } from 'node:http';
@@ -19,7 +19,7 @@ const FIXES: { readonly [code: string]: string } = {
 /** How often a server that is draining looks for connections without a request. */
 const IDLE_CHECK_MS = 50;
 
-/** Answers not yet given, by server. */
+/** The in-flight responses of each server. */
 const underWay = new WeakMap<Server, InFlight<ServerResponse>>();
 
 /** Starts listening and returns the address in use, as text. */
@@ -44,8 +44,8 @@ export async function listen(server: Server, text: string, key: string): Promise
 }
 
 /**
- * Takes no new connections, lets requests under way finish, and ends the rest after `graceMs`. A
- * client that goes on asking on its connection is told to leave it with its next answer.
+ * Stops accepting connections, lets in-flight requests finish, and closes the rest after `graceMs`.
+ * Keep-alive connections are closed after their next response.
  */
 export function drain(server: Server, graceMs: number): Promise<void> {
   return new Promise((resolve) => {
@@ -65,7 +65,7 @@ export function drain(server: Server, graceMs: number): Promise<void> {
   });
 }
 
-/** Keeps count of what is not answered yet, for `drain`. */
+/** Tracks in-flight responses for `drain`. */
 function follow(server: Server): void {
   const replies = new InFlight<ServerResponse>();
   underWay.set(server, replies);
@@ -86,8 +86,8 @@ function bind(server: Server, address: ListenAddress): Promise<void> {
 }
 
 /**
- * A socket file left by a crash would keep us from listening; one in use must not be taken. Linux
- * refuses connections to files of every kind alike, so the kind is looked at first.
+ * Removes a socket file left by a crash, but not one that is in use. Linux also returns
+ * ECONNREFUSED for files that are not sockets, so the file type is checked first.
  */
 async function removeStaleSocket(path: string): Promise<void> {
   const found = lstatSync(path, { throwIfNoEntry: false });

@@ -1,6 +1,6 @@
-// The listeners of a node: which there are, by their names in the log, and which setting says where
-// each of them listens. Invariant: one table, so none is forgotten when ports are tried.
-// Never here: what a listener answers, sockets (listen.ts).
+// A node's listeners: their names in the log, and the setting that holds each address. Invariant:
+// they are all in one table, so the port check cannot miss one. Never here: request handling,
+// sockets (listen.ts).
 
 import { createServer, type Server } from 'node:http';
 import type { Config } from '../../io/config/index.ts';
@@ -10,7 +10,7 @@ type Name = 'acme' | 'admin' | 'ca' | 'gossip';
 
 interface Place {
   readonly setting: string;
-  /** Undefined: there is no such listener. */
+  /** Undefined if the listener is not configured. */
   readonly address: (config: Config) => string | undefined;
 }
 
@@ -24,7 +24,7 @@ const NAMES = Object.keys(PLACES) as Name[];
 
 export type Listeners = { readonly [name in Name]: Server };
 
-/** Has the servers listen where the configuration says: the addresses in use. */
+/** Binds the servers to their configured addresses, and returns the addresses in use. */
 export async function openListeners(
   config: Config,
   servers: Listeners,
@@ -38,7 +38,7 @@ export async function openListeners(
   return addresses;
 }
 
-/** Rejects if one of the addresses cannot be had: early, while nothing has been made yet. */
+/** Rejects if an address cannot be bound. Runs early, before anything has been created. */
 export async function requireFree(config: Config): Promise<void> {
   const trial: Listeners = {
     acme: createServer(),
@@ -52,7 +52,7 @@ export async function requireFree(config: Config): Promise<void> {
     const close = (server: Server): Promise<unknown> => {
       return new Promise((done) => {
         server.close(done);
-        // Whoever was quick enough to ask would wait for an answer, and the start for them.
+        // A client that has already connected would get no response, and would block startup.
         server.closeAllConnections();
       });
     };

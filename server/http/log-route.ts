@@ -1,6 +1,6 @@
-// The way of requests for the log, past the core: they ask for nothing but rows of the database.
-// Invariant: only so many are answered at a time, so that auditors never slow down who wants a
-// certificate. Never here: what the log answers (server/issuance-log/pages.ts).
+// Routes issuance log requests around the core, since they only read database rows. Invariant:
+// their concurrency is limited, so auditors never slow down issuance. Never here: the responses
+// (server/issuance-log/pages.ts).
 
 import type { IncomingMessage, RequestListener } from 'node:http';
 import { promisify } from 'node:util';
@@ -10,11 +10,11 @@ import { AWAY, answerTo, isLogPath, type LogView } from '../issuance-log/pages.t
 import { USE_GET } from './admin.ts';
 import { type Observer, send } from './http.ts';
 
-/** Requests under way; one more is to come again in a second. */
+/** Maximum concurrent requests. Further ones are told to retry in a second. */
 const MOST = 16;
 const compress = promisify(gzip);
 
-/** Answers what the log is asked, if there is one, and leaves everything else to `next`. */
+/** Serves the issuance log, if there is one, and passes other requests to `next`. */
 export function withLog(
   view: () => LogView | undefined,
   observe: Observer,
@@ -47,7 +47,7 @@ export function withLog(
   };
 }
 
-/** tlog-tiles, Log entries: bundles compress well, and hashes do not at all. */
+/** Entry bundles compress well; hash tiles do not (tlog-tiles, "Log entries"). */
 async function compressed(
   { headers, url = '' }: IncomingMessage,
   response: WebResponse,

@@ -1,6 +1,6 @@
-// What is measured: inputs and effects as they pass, requests as they are answered, and sizes at
-// every scrape. Invariant: measuring changes nothing. Never here: the metrics themselves
-// (io/metrics.ts has the table).
+// Collects metrics: core inputs and effects as they pass, requests as they are answered, and gauges
+// at each scrape. Invariant: measuring has no side effects. Never here: metric definitions
+// (io/metrics.ts).
 
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { EventKind } from '../../core/contract/event.ts';
@@ -16,7 +16,7 @@ import type { Engine } from '../node/engine.ts';
 import type { Observer } from './http.ts';
 import { tellRefusal } from './refusal-log.ts';
 
-/** Counts what goes through the door of the core. */
+/** Counts the core's inputs and effects. */
 export function watchCore(metrics: Metrics): Watch {
   let cause: Input | undefined;
   return {
@@ -32,7 +32,7 @@ export function watchCore(metrics: Metrics): Watch {
   };
 }
 
-/** Counts answered requests, and has the log say why some were refused. */
+/** Counts answered requests, and logs why rejected ones were rejected. */
 export function observeRequests(metrics: Metrics, log: Log): Observer {
   return ({ target }, response, seconds) => {
     countResponse(metrics, response);
@@ -41,7 +41,7 @@ export function observeRequests(metrics: Metrics, log: Log): Observer {
   };
 }
 
-/** Makes a function that renders all metrics, with sizes as they are now. */
+/** Returns a function that updates the gauges and renders all metrics. */
 export function exposition(metrics: Metrics, engine: Engine): () => string {
   let seen = { reads: 0, commits: 0, recordsWritten: 0 };
   let sealed = { bytesIn: 0, bytesOut: 0 };
@@ -65,7 +65,7 @@ export function exposition(metrics: Metrics, engine: Engine): () => string {
 
 type Counted = Pick<StoreStats, 'reads' | 'commits' | 'recordsWritten'>;
 
-/** Adds what a store has done since the last scrape; a reopened store starts from nothing. */
+/** Adds the store's activity since the last scrape. A reopened store restarts from zero. */
 function countStore(metrics: Metrics, seen: Counted, stats: StoreStats): Counted {
   const since = (name: keyof Counted): number => {
     return stats[name] >= seen[name] ? stats[name] - seen[name] : stats[name];
@@ -78,7 +78,7 @@ function countStore(metrics: Metrics, seen: Counted, stats: StoreStats): Counted
 
 type Sealed = Pick<ChannelStats, 'bytesIn' | 'bytesOut'>;
 
-/** Adds what a channel has carried since the last scrape; a new one starts from nothing. */
+/** Adds the channel's traffic since the last scrape. A new channel restarts from zero. */
 function countSealed(metrics: Metrics, seen: Sealed, stats: Sealed): Sealed {
   for (const [direction, name] of [
     ['in', 'bytesIn'],
@@ -90,7 +90,7 @@ function countSealed(metrics: Metrics, seen: Sealed, stats: Sealed): Sealed {
   return { bytesIn: stats.bytesIn, bytesOut: stats.bytesOut };
 }
 
-/** What the server asks of its own core. */
+/** The server's internal commands, which do not count as operator commands. */
 const SILENT: ReadonlySet<string> = new Set([
   'take-duty',
   'leave',
@@ -130,7 +130,7 @@ function countInput(metrics: Metrics, input: Input): void {
   }
 }
 
-/** What follows from an attempt: the authorization is decided, or there is another attempt. */
+/** Counts the outcome of a validation attempt: valid, invalid or retry. */
 function countAttempt(metrics: Metrics, type: AttemptedType, effect: Effect): void {
   const count = (outcome: string): void =>
     metrics.increment('akamu_validations_total', { type, outcome });
@@ -145,7 +145,7 @@ function countExchange(metrics: Metrics, peer: string, outcome: 'told' | 'unreac
   metrics.set('akamu_gossip_peer_reachable', outcome === 'told' ? 1 : 0, { peer });
 }
 
-/** Records cannot tell these: they also change later, and come from other nodes. */
+/** Counted from events, because records also change later and arrive from other nodes. */
 function countEvent(metrics: Metrics, event: EventKind): void {
   const validation = (type: string, outcome: string): void => {
     metrics.increment('akamu_validations_total', { type, outcome });
@@ -157,7 +157,7 @@ function countEvent(metrics: Metrics, event: EventKind): void {
     case 'certificate-revoked':
       metrics.increment('akamu_certificates_revoked_total');
       return;
-    // These challenges need no probe, so there is no attempt to count.
+    // These challenges need no outbound validation, so there is no attempt to count.
     case 'attestation-accepted':
     case 'attestation-rejected':
       validation('device-attest-01', event === 'attestation-accepted' ? 'valid' : 'invalid');

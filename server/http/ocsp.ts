@@ -1,6 +1,5 @@
-// OCSP over HTTP (RFC 6960 appendix A, RFC 5019 §5, §6): by POST, or by GET with the request in the path,
-// which caches can keep.
-// Invariant: whatever is sent is answered with an OCSP response, and never kept.
+// OCSP over HTTP (RFC 6960 appendix A, RFC 5019 §5, §6): by POST, or by a cacheable GET with the
+// request in the path. Invariant: any input gets an OCSP response, and is never stored.
 
 import { hash } from 'node:crypto';
 import type { IncomingMessage, RequestListener } from 'node:http';
@@ -15,9 +14,9 @@ import { type Observer, send } from './http.ts';
 type Responses = Pick<OcspResponses, 'answer'>;
 
 const PATH = `/${CA_PATHS.ocsp}`;
-/** Sixteen certificates, a nonce, and the signature that some clients add. */
+/** Room for sixteen certificates, a nonce, and the signature that some clients add. */
 const MAX_BYTES = 16_384;
-/** How long a cache may keep a revocation from being seen, seconds. */
+/** The longest that an HTTP cache may hide a revocation. */
 const MAX_AGE_SECS = 300;
 
 /** Puts the responder in front of another listener. */
@@ -54,7 +53,7 @@ export function withOcsp(
   };
 }
 
-/** The one thing under /ca/ that is read by POST. */
+/** OCSP is the only resource under /ca/ that accepts POST. */
 export function isOcspPost({ method, url = '' }: IncomingMessage): boolean {
   return method === 'POST' && requestIn(url) === 'body';
 }
@@ -70,8 +69,8 @@ async function posted(
 }
 
 /**
- * The request in a path; `body` where there is none; undefined: this is another resource. A DER sequence
- * begins with M in base64, and nothing of a CA that is called "ocsp" does.
+ * The OCSP request in a path; `body` if the path has none; undefined for other resources. A DER
+ * sequence starts with M in base64, which no resource of a CA named "ocsp" does.
  */
 function requestIn(target: string): Uint8Array | 'body' | undefined {
   if (target === PATH || target === `${PATH}/`) return 'body';
@@ -90,11 +89,11 @@ function render(answer: OcspAnswer | OcspFailure, nowMs: number): WebResponse {
   const body = isFailure ? ocspFailure(answer) : answer.der;
   const headers: (readonly [string, string])[] = [['Content-Type', 'application/ocsp-response']];
   if (isFailure) headers.push(['Cache-Control', 'no-store']);
-  // RFC 5019 §6.2 wants no `no-store` on what is signed; this comes to the same.
+  // RFC 5019 §6.2 forbids `no-store` on signed responses; this has the same effect.
   else if (answer.fresh === undefined)
     headers.push(['Cache-Control', 'max-age=0, must-revalidate']);
   else headers.push(...caching(answer.der, answer.fresh, nowMs));
-  // A balancer can ask another node; clients read the body whatever the status is, or try again.
+  // A 503 lets a load balancer try another node. Clients either read the body anyway or retry.
   const status = answer === 'tryLater' || answer === 'internalError' ? 503 : 200;
   return { status, headers, body, route: 'ocsp' };
 }

@@ -1,6 +1,6 @@
-// Requests of operators to the admin listener: who asks, whether he may, what he has sent; then the
-// handler of the row in server/admin/routes.ts.
-// Invariant: no handler runs for somebody whose role does not allow it; every refusal says what to do.
+// Handles admin API requests: authenticates the caller, checks the role, validates the input, and
+// runs the route's handler (server/admin/routes.ts). Invariant: no handler runs for a caller whose
+// role does not allow it, and every error says what to do.
 
 import type { IncomingMessage } from 'node:http';
 import { statusOf } from '../../core/contract/admin-response.ts';
@@ -44,12 +44,12 @@ export type Answers =
   | { readonly refused: Refusal }
   | {
       readonly who: Caller;
-      /** What his browser is to keep from now on. */
+      /** A new session cookie for the browser. */
       readonly cookie?: string;
       readonly results: readonly Result[];
     };
 
-/** Thrown to a handler that wants the node while none runs. */
+/** Thrown when a handler uses the node while it is stopped. */
 class Stopped extends Error {}
 
 export class OperatorRoutes {
@@ -71,12 +71,12 @@ export class OperatorRoutes {
     this.#refusals = refusals;
   }
 
-  /** The methods of a path that operators can use; none: it is not one. */
+  /** The methods that a path supports. Empty if it is not an API path. */
   methods(path: string): readonly string[] {
     return routesAt(path).map(({ route }) => route.method);
   }
 
-  /** Answers a request for one of them; undefined when nobody waits for it any more. */
+  /** Handles an API request. Resolves to undefined if the client has disconnected. */
   async answer(path: string, message: IncomingMessage): Promise<Answer | undefined> {
     const refused = refuseWay(message);
     if (refused !== undefined) return refused;
@@ -104,8 +104,8 @@ export class OperatorRoutes {
   }
 
   /**
-   * The answers to several GETs of one caller, of which a page is made; or why he is not heard. Each
-   * target is a path with its query.
+   * Runs the GET requests that make up a web console page, or returns why the caller is rejected.
+   * Each target is a path with its query.
    */
   async answers(
     message: IncomingMessage,
@@ -129,7 +129,7 @@ export class OperatorRoutes {
     return { ...identified, results: await Promise.all(targetsFor(who).map(answer)) };
   }
 
-  /** Somebody who may do it, or why he may not. */
+  /** Authenticates and authorizes the caller. */
   async #identify(
     found: Found,
     message: IncomingMessage,
@@ -142,7 +142,7 @@ export class OperatorRoutes {
     return refused === undefined ? identified : { refused };
   }
 
-  /** Undefined for whoever may do it; that somebody may not is written down before he hears it. */
+  /** Undefined if the caller is allowed. A denial is audited before the response is sent. */
   async #refuse(who: Caller, found: Found, message: IncomingMessage): Promise<Refusal | undefined> {
     const refused = refuseRole(who, found.route);
     return refused && statusOf(refused) === 403
@@ -208,7 +208,7 @@ export class OperatorRoutes {
   }
 }
 
-/** Why nobody is heard who asks in this way, whoever he is. */
+/** Rejects cross-site and remote plaintext requests, whatever their credentials. */
 function refuseWay(message: IncomingMessage): Refusal | undefined {
   if (isForged(message)) return FORGED;
   return isFromHere(message) || isEncrypted(message) ? undefined : IN_CLEAR;

@@ -1,14 +1,14 @@
-// What operators tried although their role does not allow it, for the log and so for the audit log.
-// Invariant: of one operator and act a line comes at once; what follows is counted in one line after a
-// minute, the next after two, and in the end one an hour.
-// Never here: who may do what (server/admin/routes.ts), the pace itself (server/peer/rate-limited-log.ts).
+// Reports requests that an operator's role does not allow to the log and the audit log. Invariant:
+// the first denial per operator and route is logged immediately. Repeats are summarized after one
+// minute, then after two, backing off to once an hour. Never here: permissions
+// (server/admin/routes.ts), the rate limiter (server/peer/rate-limited-log.ts).
 
 import type { Caller, Route } from '../admin/route.ts';
 import type { Report } from '../node/audit-log.ts';
 import { type Pace, Paced } from '../peer/rate-limited-log.ts';
 
 const MINUTE_MS = 60_000;
-/** Subjects are operators times acts. */
+/** Each pair of operator and route is one subject. */
 const PACE: Pace = { burst: 1, pauseMs: MINUTE_MS, longestMs: 60 * MINUTE_MS, subjects: 10_000 };
 
 interface Refusal {
@@ -29,7 +29,7 @@ export class Refusals {
     this.#paced = new Paced(PACE, nowMs);
   }
 
-  /** Notes one; true when it is in the log now, and not only counted. */
+  /** Records a denial. Returns true if it was logged now, false if it was only counted. */
   add({ who, route, from }: Refusal): boolean {
     const act = `${route.method} ${route.path}`;
     this.#timer ??= setInterval(() => this.tell(), MINUTE_MS).unref();
@@ -39,13 +39,13 @@ export class Refusals {
     });
   }
 
-  /** Writes what was counted and is due. */
+  /** Logs the summaries that are due. */
   tell(): void {
     this.#paced.tell();
     if (this.#paced.isIdle) this.#stop();
   }
 
-  /** Writes all that was counted. */
+  /** Logs all pending summaries. */
   close(): void {
     this.#stop();
     this.#paced.close();

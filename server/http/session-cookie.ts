@@ -1,6 +1,6 @@
-// The cookie in which a browser keeps the session of an operator.
-// Invariant: scripts cannot read it, other web sites cannot have it sent, and where there is TLS it
-// never travels without. Never here: what makes a session good (server/admin/session.ts).
+// The cookie that holds an operator's browser session. Invariant: scripts cannot read it, it is not
+// sent cross-site, and once set over TLS it is only sent over TLS. Never here: session validity
+// (server/admin/session.ts).
 
 import { hash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
@@ -14,7 +14,7 @@ const RULES = 'Path=/admin; HttpOnly; SameSite=Strict';
 export class SessionCookie {
   readonly #key: () => Uint8Array;
 
-  /** `key`: of the MAC, the same on every node. */
+  /** `key` returns the MAC key, which is the same on every node. */
   constructor(key: () => Uint8Array) {
     this.#key = key;
   }
@@ -29,20 +29,20 @@ export class SessionCookie {
 
   /** The value of a Set-Cookie header. */
   write(message: IncomingMessage, session: Session): string {
-    // A proxy on this host may speak TLS for us; its pages say so.
+    // A local proxy may terminate TLS for us; the Origin header shows that.
     const isSecure = isEncrypted(message) || message.headers.origin?.startsWith('https:') === true;
     const key = this.#key();
     const value = sealSession(key, session);
     return `${nameOf(key)}=${value}; ${RULES}${isSecure ? '; Secure' : ''}`;
   }
 
-  /** The same, for a browser that is to forget it. */
+  /** A Set-Cookie value that deletes the cookie. */
   get none(): string {
     return `${nameOf(this.#key())}=; Max-Age=0; ${RULES}`;
   }
 }
 
-/** Browsers give the cookies of one port to all others of a host: each cluster has its own name. */
+/** Browsers share cookies across the ports of a host, so each cluster uses its own name. */
 function nameOf(key: Uint8Array): string {
   return `akamu_${hash('sha256', key).slice(0, 8)}`;
 }

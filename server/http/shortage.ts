@@ -1,15 +1,15 @@
-// What happens when a server runs out of connections or of file descriptors: idle ones are closed, and
-// the log says so. Without it the kernel turns clients away, and nobody here ever hears of them.
-// Invariant: a connection that waits for an answer is never closed.
+// When a server runs out of connections or file descriptors, closes idle connections and logs an
+// error. Otherwise clients would be rejected with no trace in the log. Invariant: a connection that
+// is waiting for a response is never closed.
 
 import { close, open } from 'node:fs';
 import type { Server } from 'node:http';
 import type { Log } from '../../io/log.ts';
 
 const CHECK_MS = 2_000;
-/** To look through all connections takes milliseconds, and clients that are turned away come again. */
+/** Limits the sweeps: each takes milliseconds, and rejected clients keep retrying. */
 const PAUSE_MS = 500;
-/** What lasts is said again after this long. */
+/** How often a lasting shortage is logged again. */
 const REMIND_MS = 60_000;
 const SHORTAGES = {
   connections: {
@@ -22,7 +22,7 @@ const SHORTAGES = {
   },
 } as const;
 
-/** Watches these servers until the function that it returns is called. */
+/** Watches these servers. Returns a function that stops watching. */
 export function watchShortage(servers: readonly Server[], log: Log): () => void {
   const saidMs = new Map<string, number>();
   const madeMs = new Map<string, number>();
@@ -37,7 +37,7 @@ export function watchShortage(servers: readonly Server[], log: Log): () => void 
     log.error('node', message, { fix });
   };
   for (const server of servers) server.on('drop', () => makeRoom('connections'));
-  // libuv accepts and closes what finds no descriptor, and tells no one: so one is asked for.
+  // libuv silently drops connections when out of descriptors, so probe by opening a file.
   const timer = setInterval(() => {
     open('/dev/null', 'r', (error, descriptor) => {
       if (error === null) close(descriptor);

@@ -1,22 +1,21 @@
-// Has an HTTP server speak TLS on the same port: the first byte of a connection says which it is.
-// So other nodes go on calling the admin listener in clear, with messages that are sealed themselves,
-// and operators call https:// at the same address.
-// Invariant: a connection belongs to the HTTP server either way, with its limits and its closing; one
-// that says nothing is not kept.
+// Serves HTTP and HTTPS on one port, told apart by the first byte of each connection. Peers keep
+// using plain HTTP on the admin listener, since their messages are already encrypted, while
+// operators use https:// at the same address. Invariant: the HTTP server's limits and shutdown
+// apply to both kinds of connection, and a connection that sends nothing times out.
 
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Server as TlsServer } from 'node:tls';
 import { HTTP_LIMITS } from './http.ts';
 
-/** The type of a TLS record that begins a handshake (RFC 8446 §5.1); no method of HTTP begins so. */
+/** The TLS handshake record type (RFC 8446 §5.1). No HTTP method starts with this byte. */
 const HANDSHAKE = 0x16;
 
-/** `secure`: made when it is first needed; undefined while there is no certificate. */
+/** `secure` creates the TLS server on first use; undefined while there is no certificate. */
 export function speakTlsToo(server: Server, secure: () => TlsServer | undefined): void {
   const serve = server.listeners('connection')[0] as (socket: Socket) => void;
   const known = new WeakSet<TlsServer>();
-  /** Connections that have said nothing, and those within which there is another one. */
+  /** Connections that have sent nothing yet, and the raw sockets under TLS connections. */
   const [silent, outer] = [new Set<Socket>(), new Set<Socket>()];
   const greet = (socket: Socket): void => {
     const tls = secure();

@@ -1,7 +1,7 @@
-// TLS of the ACME listener: with the operator's files, or with a certificate that this CA issues to
-// itself. Both are looked at every minute, and taken anew while the server runs.
-// Invariant: the listener keeps its last good certificate until there is a better one, and says of
-// what it has why clients will refuse it.
+// TLS on the ACME listener, with the operator's certificate files or a certificate that this CA
+// issues to itself. Either is checked every minute and reloaded without a restart. Invariant: the
+// listener keeps its last good certificate until there is a better one, and warns if clients will
+// reject the current one.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { ServerOptions, Server as TlsServer } from 'node:https';
@@ -16,18 +16,18 @@ import type { CertificateAuthority } from '../ca/ca.ts';
 import { issueToServer, type OwnCertificate, type TlsIdentity } from '../node/own-certificate.ts';
 
 /**
- * An identity if there is a newer one than it gave last. Throws when that cannot be used. `isWithdrawn`:
- * the last one was revoked or recalled.
+ * Returns an identity if there is a newer one than last time, and throws if that one is unusable.
+ * `isWithdrawn`: the previous one was revoked or recalled.
  */
 export type IdentitySource = (nowMs: number, isWithdrawn?: boolean) => TlsIdentity | undefined;
 /** Whether the certificate with this serial number was revoked or recalled. */
 export type Withdrawn = (serial: string) => Promise<boolean>;
 
 const CHECK_MS = 60_000;
-/** With less than this part of its time left, a certificate should have been renewed long ago. */
+/** With less than this fraction of its lifetime left, a certificate is long overdue. */
 const NEGLECTED = 0.1;
 
-/** The source that a configuration asks for. `issuing`: the default CA, or its latest heir. */
+/** The configured identity source. `issuing` returns the default CA or its latest successor. */
 export function identitySource(
   { tls, baseUrl, formerBaseUrls, ca }: Config,
   issuing: () => CertificateAuthority,
@@ -39,7 +39,7 @@ export function identitySource(
   return fromCa([baseUrl, ...formerBaseUrls], issuing, validityDays, issued);
 }
 
-/** What a listener speaks TLS with, from its start to its end. */
+/** Manages a listener's TLS settings and certificate for as long as it runs. */
 export class ListenerTls {
   readonly #config: Pick<Config, 'tls' | 'baseUrl'>;
   readonly #source: IdentitySource;
@@ -47,13 +47,13 @@ export class ListenerTls {
   readonly #trust: () => ServerOptions;
   readonly #isWithdrawn: Withdrawn;
   #more: ServerOptions;
-  /** What was said of the present state; it is not said again. */
+  /** Messages already logged about the current certificate, so that they are not repeated. */
   readonly #said = new Set<string>();
   #identity: TlsIdentity;
   #server: TlsServer | undefined;
   #timer: NodeJS.Timeout | undefined;
 
-  /** Throws when there is no certificate to begin with. `trust`: how clients show certificates. */
+  /** Throws if there is no initial certificate. `trust`: options for client authentication. */
   constructor(
     config: Pick<Config, 'tls' | 'baseUrl'>,
     source: IdentitySource,
@@ -75,7 +75,7 @@ export class ListenerTls {
     return { ...this.#identity, ...versions(this.#config.tls), ...this.#more };
   }
 
-  /** Keeps the certificate of this server good until `close`. */
+  /** Keeps this server's certificate up to date until `close`. */
   keep(server: TlsServer): void {
     this.#server = server;
     this.#timer = setInterval(() => void this.look(), CHECK_MS).unref();
@@ -85,15 +85,15 @@ export class ListenerTls {
     clearInterval(this.#timer);
   }
 
-  /** The same as `refresh`, once it is known whether clients are to refuse the present certificate. */
+  /** Checks whether the current certificate was revoked or recalled, then calls `refresh`. */
   async look(): Promise<void> {
     const { serialNumber } = new X509Certificate(this.#identity.cert);
-    // A database that is away is said elsewhere.
+    // Database outages are reported elsewhere.
     const isWithdrawn = await this.#isWithdrawn(serialNumber.toLowerCase()).catch(() => false);
     this.refresh(Date.now(), isWithdrawn);
   }
 
-  /** Looks whether there is another certificate, and takes it. */
+  /** Switches to a new certificate if there is one. */
   refresh(nowMs: number = Date.now(), isWithdrawn: boolean = false): void {
     const isTrustNew = this.#trustAnew();
     try {
@@ -101,7 +101,7 @@ export class ListenerTls {
       if (next === undefined && isTrustNew) this.#server?.setSecureContext(this.options);
       if (next !== undefined) {
         this.#identity = next;
-        // A context has all settings of the one before only if they are given again.
+        // A new context inherits nothing, so all options are passed again.
         this.#server?.setSecureContext(this.options);
         this.#said.clear();
         this.#log.info('tls', 'renewed the server certificate', {
@@ -115,7 +115,7 @@ export class ListenerTls {
     this.#judge(nowMs);
   }
 
-  /** Whether clients are to chain to other certificates than before. */
+  /** Reloads the client CA certificates, and returns whether they changed. */
   #trustAnew(): boolean {
     try {
       const before = this.#more.ca;
@@ -145,7 +145,7 @@ export class ListenerTls {
   }
 }
 
-/** Why clients would refuse the certificate in an operator's files. Throws when TLS does not take it. */
+/** Why clients would reject the certificate in these files. Throws if TLS cannot load it. */
 export function listenerDoubts(
   certFile: string,
   keyFile: string,
@@ -160,12 +160,12 @@ export function listenerDoubts(
   });
 }
 
-/** The operator's files, whenever they hold something else than before. */
+/** Yields the operator's certificate files whenever their contents change. */
 function fromFiles(certFile: string, keyFile: string): IdentitySource {
   let seen = '';
   return () => {
     const identity = { cert: readCertificates(certFile), key: readPrivateKey(keyFile) };
-    // Files that were refused are not tried again until one of them has changed.
+    // Rejected files are not retried until one of them changes.
     const content = identity.cert + identity.key;
     if (content === seen) return undefined;
     seen = content;
@@ -174,7 +174,7 @@ function fromFiles(certFile: string, keyFile: string): IdentitySource {
   };
 }
 
-/** TLS takes the first certificate for that of the key; some files end with it. */
+/** TLS expects the key's own certificate first, but some files have it last. */
 function inOrder({ cert, key }: TlsIdentity): TlsIdentity {
   const privateKey = createPrivateKey(key);
   const all = fromPem(cert).map(({ label, der }) => toPem(label, der));
@@ -187,8 +187,8 @@ function inOrder({ cert, key }: TlsIdentity): TlsIdentity {
 }
 
 /**
- * Certificates of this CA: another after two thirds of their time, when the clock was put right, and when
- * the last one was withdrawn.
+ * Yields certificates from this CA. Issues a new one after two thirds of the lifetime, after the
+ * clock was set back, and after a revocation or recall.
  */
 function fromCa(
   baseUrls: readonly string[],
@@ -208,13 +208,13 @@ function fromCa(
     const { validFrom, validTo } = new X509Certificate(identity.cert);
     const endsMs = Date.parse(validTo);
     beginsMs = Date.parse(validFrom);
-    // One that lasts as long as the CA cannot be had better.
+    // If it expires with the CA, renewing would not extend it.
     renewAtMs = endsMs < authority.expiresMs ? beginsMs + ((endsMs - beginsMs) * 2) / 3 : endsMs;
     return identity;
   };
 }
 
-/** The identity, once TLS has taken it. */
+/** Returns the identity, or throws if TLS cannot load it. */
 function usable(identity: TlsIdentity, what: string, fix: string): TlsIdentity {
   try {
     createSecureContext(identity);
@@ -224,7 +224,7 @@ function usable(identity: TlsIdentity, what: string, fix: string): TlsIdentity {
   return identity;
 }
 
-/** `setSecureContext` forgets these. */
+/** `setSecureContext` resets these unless they are passed again. */
 function versions({ protocols }: TlsConfig): Pick<ServerOptions, 'minVersion' | 'maxVersion'> {
   return {
     minVersion: protocols.includes('TLSv1.2') ? 'TLSv1.2' : 'TLSv1.3',
@@ -232,7 +232,7 @@ function versions({ protocols }: TlsConfig): Pick<ServerOptions, 'minVersion' | 
   };
 }
 
-/** Why clients refuse a certificate, or will soon. */
+/** Why clients reject a certificate, or soon will. */
 function faultsOf(
   certificate: X509Certificate,
   baseUrl: string,
@@ -241,7 +241,7 @@ function faultsOf(
   const { validFrom, validTo, subjectAltName } = certificate;
   const [beginsMs, endsMs] = [Date.parse(validFrom), Date.parse(validTo)];
   const host = new URL(baseUrl).hostname.replace(/^\[|\]$/g, '');
-  // Clients look at alternative names only (RFC 9525 §6.3).
+  // Clients only check SANs (RFC 9525 §6.3).
   const isForHost = isIP(host)
     ? certificate.checkIP(host)
     : certificate.checkHost(host, { subject: 'never' });

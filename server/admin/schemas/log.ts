@@ -19,17 +19,17 @@ import {
 export interface KnownCertificate {
   readonly serial: string;
   readonly notBeforeMs: number;
-  /** Of its entry, in base64: of each that it can have. None if the certificate cannot be read. */
+  /** Every possible hash of its log entry, in base64. Empty if it cannot be parsed. */
   readonly hashes: readonly string[];
 }
 
-/** This node keeps no log, or cannot now; `fault`: why. */
+/** The log is disabled on this node, or unavailable for the reason in `fault`. */
 export interface NoLog {
   readonly isOn: false;
   readonly fault: string | null;
 }
 
-/** How the log stands on this node. */
+/** The status of the log on this node. */
 export interface LogStatus extends NodeLogStatus {
   readonly isOn: true;
   /** The newest checkpoint; null while there is none. */
@@ -39,7 +39,7 @@ export interface LogStatus extends NodeLogStatus {
     readonly atMs: number | null;
   } | null;
   readonly cosigners: readonly CosignerStatus[];
-  /** What was looked for; null if nothing was. */
+  /** The search results; null if there was no search. */
   readonly certificates: readonly PlacedCertificate[] | null;
   /** More certificates match than are listed. */
   readonly isTruncated: boolean;
@@ -49,11 +49,11 @@ export interface PlacedCertificate {
   readonly serial: string;
   readonly names: readonly string[];
   readonly notBeforeMs: number;
-  /** Of its entry, counted from 0; null: the log has yet to take it in. */
+  /** The index of its log entry, from 0; null if it is not logged yet. */
   readonly place: number | null;
 }
 
-/** What stands at a place of the log. */
+/** A log entry and its certificate. */
 export interface KnownEntry {
   readonly serial: string;
   /** DER in base64; null where this node does not have the certificate any more. */
