@@ -21,7 +21,7 @@ import { findCertificates } from '../records/certificates.ts';
 import { type Place, readPlace } from '../records/find.ts';
 
 export interface Finding {
-  /** The same on every node, for as long as it is the same thing. */
+  /** Identifies the problem, and is the same on every node. */
   readonly id: string;
   readonly title: string;
   readonly lines: readonly string[];
@@ -33,14 +33,14 @@ export interface Alert extends Finding {
 }
 
 const MAX_VOTERS = 20;
-/** Names in one message; of the rest it has the number. */
+/** Maximum certificates listed in one message. The rest are only counted. */
 const MAX_LINES = 50;
 const MAX_NAMES = 3;
 const PAGE = 2_000;
 
 /**
- * Certificates that came into their last days between two moments, and have not been renewed. `withinMs`:
- * when they end at the latest.
+ * Finds unrenewed certificates that became overdue for renewal between `sinceMs` and `nowMs`, and
+ * that expire within `withinMs`.
  */
 export async function endingCertificates(
   reader: Reader,

@@ -1,5 +1,5 @@
-// What operators get: one message for everything that is new, over each way that is configured.
-// Invariant: text that others chose can change no header, no recipient and no markup.
+// Formats new notifications as one message, and sends it by webhook or email. Invariant: untrusted
+// text cannot alter headers, recipients or markup.
 
 import { hash } from 'node:crypto';
 import type { NoticesConfig } from '../../io/config/setting/config.ts';
@@ -8,13 +8,13 @@ import { sendMail } from '../../io/validate/mailer.ts';
 import type { Finding } from './alerts.ts';
 
 export interface Message {
-  /** Who gets a message twice can tell by it; what is found again after it was over has another one. */
+  /** Lets receivers detect duplicates. A problem that recurs after resolving gets a new ID. */
   readonly id: string;
   readonly server: string;
   readonly findings: readonly Finding[];
 }
 
-/** One way to operators. `send` rejects when the receiver has not taken it. */
+/** A notification channel. `send` rejects unless the receiver accepts the message. */
 export interface Way {
   readonly name: 'webhook' | 'mail';
   readonly send: (message: Message) => Promise<void>;
@@ -22,7 +22,7 @@ export interface Way {
 
 const TIMEOUT_MS = 15_000;
 
-/** `overMs`: when each finding was last over; 0 if it never was. */
+/** `overMs`: when each finding was last resolved, or 0 if never. */
 export function messageOf(
   server: string,
   findings: readonly Finding[],
@@ -32,7 +32,7 @@ export function messageOf(
   return { id: hash('sha256', content).slice(0, 32), server, findings };
 }
 
-/** The ways that are configured. */
+/** The configured channels. */
 export function waysOf(config: NoticesConfig): readonly Way[] {
   const { webhookUrl, smtpUrl, mailTo } = config;
   return [
@@ -58,7 +58,7 @@ export function textOf({ findings, server }: Message): string {
 function webhook(url: string): Way {
   const send = async (message: Message): Promise<void> => {
     const { id, server, findings } = message;
-    // Slack and others give &, < and > a meaning; whoever reads `findings` gets them as they are.
+    // Slack and others treat &, < and > as markup. `findings` is left unescaped.
     const text = textOf(message).replace(/&/g, '&amp;').replace(/</g, '&lt;').replace(/>/g, '&gt;');
     const response = await fetch(url, {
       method: 'POST',

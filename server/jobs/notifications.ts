@@ -27,7 +27,7 @@ export interface NoticeOptions {
   readonly config: () => Config;
   readonly authorities: Authorities;
   readonly reader: Reader;
-  /** Room on the disk of the database; undefined where that is another host's. */
+  /** Free space on the database's disk; undefined if the database is on another host. */
   readonly room: () => Room | undefined;
   readonly log: Log;
   readonly nowMs?: () => number;
@@ -43,7 +43,7 @@ interface Patience {
   readonly untilMs: number;
 }
 
-/** What the node on duty tells, and what each node tells of itself. */
+/** Two jobs: cluster-wide notifications, and those that each node sends about itself. */
 export function noticeTasks(options: NoticeOptions): readonly Task[] {
   const desk = new NotificationService(options);
   const common = {
@@ -59,12 +59,12 @@ export function noticeTasks(options: NoticeOptions): readonly Task[] {
 class NotificationService {
   readonly #options: NoticeOptions;
   readonly #sinceMs: number;
-  /** Since when the issuance log stands still. */
+  /** When the issuance log was first seen stalled. */
   #stillMs: number | undefined;
-  /** Of ways that have not taken the last message. */
+  /** Back-off state of the channels whose last delivery failed. */
   readonly #patience = new Map<string, Patience>();
   readonly #lookedMs = new Map<string, number>();
-  /** What was told, and when, while this node could not write it down. */
+  /** When notifications were sent that this node could not record yet, by record ID. */
   readonly #unnoted = new Map<string, number>();
 
   constructor(options: NoticeOptions) {
@@ -122,7 +122,7 @@ class NotificationService {
       .filter(({ id }) => overMsOf.has(id))
       .map(({ id, title, lines }): Finding => ({ id, title, lines }));
     const { reader } = this.#options;
-    // What lasts for hours would be over before the next search.
+    // A short-lived certificate could expire before the next full search.
     const isDue =
       isForAll &&
       (nowMs >= (this.#lookedMs.get(way.name) ?? 0) + CERTIFICATES_EVERY_MS ||
@@ -152,7 +152,7 @@ class NotificationService {
     }
   }
 
-  /** False when it was not taken: then the way is left alone for a while, longer each time. */
+  /** Returns false if delivery failed, and then backs off from the channel exponentially. */
   async #send(way: Way, message: Message, nowMs: number): Promise<boolean> {
     const { log } = this.#options;
     try {
@@ -190,7 +190,7 @@ async function note(
   return (await node.command({ kind: 'note-notices', ids, what, atMs }))?.ok === true;
 }
 
-/** `fetch` says what went wrong in the cause alone. */
+/** `fetch` puts the real reason in `cause`. */
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   return error.cause instanceof Error ? error.cause.message : error.message;

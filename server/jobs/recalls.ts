@@ -12,7 +12,7 @@ import {
 } from '../records/recalls.ts';
 import type { Task } from './singleton.ts';
 
-/** After each page, in terms of what it took, so that clients do not feel a recall of very many. */
+/** The pause after each page, as a multiple of its duration, so clients are not slowed down. */
 const PAUSES = 9;
 const MIN_PAUSE_MS = 50;
 
@@ -21,7 +21,7 @@ export function recallTask(reader: Reader, nowMs: () => number = Date.now): Task
     what: 'process recalled certificates',
     isWanted: async () => {
       const { records, next } = await recalledAfter(reader, undefined, nowMs());
-      // A page may be full of what was recalled once.
+      // A page can be empty if it covered only recalls that have ended.
       return records.length > 0 || next !== undefined;
     },
     run: (node) => goThrough(node, reader, nowMs),

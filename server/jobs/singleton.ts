@@ -1,25 +1,24 @@
-// What one node of a cluster does for all: now and then each node asks its core whether it is the one,
-// and does all tasks if so. When it dies another one is.
-// Invariant: every task can be done twice without harm; one that fails or takes long keeps no other from
-// being done.
-// Never here: who it is (core/notifications/singleton.ts), what the tasks are.
+// Runs background jobs. Each node periodically asks its core whether it holds the jobs lease, and
+// if so runs the cluster-wide jobs. If the holder dies, another node takes over. Invariant: every
+// job is idempotent, and one that fails or is slow does not block the others. Never here: the
+// election (core/notifications/singleton.ts), the jobs themselves.
 
 import type { Log } from '../../io/log.ts';
 import type { OperatorSide, OperatorView } from '../node/engine.ts';
 
 export interface Task {
-  /** For the log, when it fails: `cannot …`. */
+  /** Completes the log message `cannot …` when the job fails. */
   readonly what: string;
-  /** Every node does it, about itself. */
+  /** Runs on every node, without the lease. */
   readonly isOfEach?: true;
-  /** False while there is nothing to do: then nobody is on duty, and an idle cluster writes nothing. */
+  /** False if there is no work. Then no lease is taken, so an idle cluster writes nothing. */
   readonly isWanted: () => Promise<boolean>;
   readonly run: (node: OperatorSide) => Promise<void>;
 }
 
 const EVERY_MS = 30_000;
 
-/** Works until the function is called that it returns. */
+/** Starts running the jobs. Returns a function that stops them. */
 export function runSingletonJobs(
   view: () => OperatorView,
   tasks: readonly Task[],
@@ -44,7 +43,7 @@ export function runSingletonJobs(
         void task
           .run(node)
           .catch((error: unknown) => {
-            // The database is closed under what was still under way.
+            // Shutdown closes the database under jobs that are still running.
             if (!isOver) tellFailure(task, error, log);
           })
           .finally(() => underWay.delete(task));
@@ -60,7 +59,7 @@ export function runSingletonJobs(
   };
 }
 
-/** A database that cannot be asked is the node's own trouble, which it tells itself. */
+/** Ignores database errors, which the node reports itself. */
 async function wantedOf(tasks: readonly Task[]): Promise<readonly Task[]> {
   const wanted = await Promise.all(tasks.map(({ isWanted }) => isWanted().catch(() => false)));
   return tasks.filter((_, at) => wanted[at]);

@@ -1,6 +1,6 @@
-// The roots behind attestations of devices, read from the files of [attestation].
-// Invariant: a format without roots is absent, and so refused; a file that cannot be used is an error at
-// the start, not at the first device. Never here: attestations (io/validate/device-attest-01.ts).
+// Loads the trusted roots for device attestation from the files in [attestation]. Invariant: a
+// format without roots is omitted, and so rejected. An unusable file fails at startup, not at the
+// first device. Never here: verifying attestations (io/validate/device-attest-01.ts).
 
 import {
   ATTESTATION_FORMATS,
@@ -12,7 +12,7 @@ import type { AttestationConfig } from '../../io/config/setting/config.ts';
 import { readCertificates } from '../../io/files/credentials.ts';
 import { fromPem } from '../../io/files/pem.ts';
 
-/** Undefined where nobody vouches for devices. Throws FileError. */
+/** Undefined if no roots are configured. Throws FileError. */
 export function attestationRoots(config: AttestationConfig): AttestationRoots | undefined {
   const rows = ATTESTATION_FORMATS.map((format) => {
     const ders = rootFiles(config, format).flatMap((file) => fromPem(readCertificates(file)));

@@ -1,9 +1,8 @@
-// Passes the audit log of this node on to a place outside, a file or a syslog: what was just written from
-// memory, and what is missing there from the database. It can be missing after a crash, or once a full disk
-// has room and a syslog is back.
-// Invariant: lines go out in the order of their chain, and none is left out that the database still has.
-// Those whose arrival nobody has noted before a crash go out twice.
-// Never here: which events are audited (core/contract/event.ts), how a line gets to its place.
+// Forwards this node's audit log to a sink (a file or syslog). New lines come from memory. Lines
+// that the sink missed, after a crash, a full disk or a syslog outage, come from the database.
+// Invariant: lines go out in chain order, and none that the database still has is skipped. Lines
+// whose delivery was not recorded before a crash are sent twice. Never here: which events are
+// audited (core/contract/event.ts), how a sink delivers a line.
 
 import type { AuditPassage, AuditPlace } from '../../core/contract/audit-command.ts';
 import { type AuditPage, lineHash } from '../../core/object/audit-page.ts';
@@ -12,7 +11,7 @@ import { sha256 } from '../../io/crypto/primitives.ts';
 export interface PlacedLine extends AuditPlace {
   readonly chain: string;
   readonly atMs: number;
-  /** With its place and its hash, as whoever checks the chain wants it. */
+  /** Includes the line's position and hash, which are needed to verify the chain. */
   readonly text: string;
 }
 
@@ -20,28 +19,28 @@ export interface AuditSink {
   readonly name: string;
   /** How many lines it can take now. */
   readonly room: number;
-  /** Takes them all, or none if it cannot for now. */
+  /** Accepts all of the lines, or none if it cannot right now. */
   readonly take: (lines: readonly PlacedLine[]) => Promise<boolean>;
-  /** Those that it has taken and that may not have arrived, the oldest first. */
+  /** Lines that it has accepted but that may not have arrived, oldest first. */
   readonly pending: () => readonly PlacedLine[];
   readonly close: () => Promise<void>;
 }
 
-/** Full pages of a chain from one on and the one that is being written, or as many as come at once. */
+/** Reads a batch of a chain's pages, from `page` up to and including the open one. */
 export type ReadPages = (
   chain: string,
   page: number,
 ) => Promise<{ readonly pages: readonly AuditPage[]; readonly next: number | null } | undefined>;
 
 interface Standing extends AuditPlace {
-  /** The database has more. */
+  /** The database has lines that the sink has not taken yet. */
   readonly isBehind: boolean;
 }
 
 export class AuditFeed {
   readonly sink: AuditSink;
   readonly #read: ReadPages;
-  /** By chain, the last line that was taken. */
+  /** The last line that the sink accepted, by chain. */
   readonly #taken = new Map<string, Standing>();
 
   constructor(sink: AuditSink, read: ReadPages) {
@@ -53,7 +52,7 @@ export class AuditFeed {
     return [...this.#taken.values()].some(({ isBehind }) => isBehind);
   }
 
-  /** The last line of a chain that has surely arrived; undefined before any was passed on. */
+  /** The last line of a chain known to have arrived; undefined before any was forwarded. */
   arrived(chain: string): AuditPlace | undefined {
     const open = this.sink.pending().find((line) => line.chain === chain);
     if (open !== undefined) return { page: open.page, line: open.line - 1 };
@@ -61,7 +60,7 @@ export class AuditFeed {
     return taken && { page: taken.page, line: taken.line };
   }
 
-  /** Passes on what was just written. `known`: what had arrived, by the database, before this start. */
+  /** Forwards new lines. `known`: the delivery position stored before this process started. */
   async pass(passage: AuditPassage, known: AuditPlace | undefined): Promise<void> {
     const { chain, page, first } = passage;
     const before = { page, line: first - 1, isBehind: false };
@@ -71,7 +70,7 @@ export class AuditFeed {
     if (!isBehind) await this.#take(chain, placed(passage), false);
   }
 
-  /** Passes on a part of what is missing; true when some of it went out. */
+  /** Forwards one batch of missed lines. Returns true if any went out. */
   async catchUp(): Promise<boolean> {
     let hasMoved = false;
     for (const [chain, { page, line, isBehind }] of this.#taken) {

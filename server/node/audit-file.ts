@@ -1,6 +1,6 @@
-// The file that gets the lines of the audit log, where one is configured.
-// Invariant: what it has taken is on the disk; a line that was cut off takes none after it along.
-// Never here: which lines, what becomes of those that it cannot take (audit-feed.ts).
+// The audit sink that appends to a file. Invariant: accepted lines are on disk, and a truncated
+// line does not corrupt the next one. Never here: choosing lines, or retrying those that it cannot
+// accept (audit-feed.ts).
 
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
@@ -58,22 +58,22 @@ export class AuditFile implements AuditSink {
   async close(): Promise<void> {}
 }
 
-/** By its name each time, so that it can be moved away. */
+/** Reopens the file each time, so that it can be rotated. */
 async function append(file: string, text: string): Promise<void> {
   const handle = await open(file, 'a', MODE);
   try {
     await handle.appendFile(text);
-    // Pipes and terminals keep nothing.
+    // Pipes and terminals cannot be synced.
     if ((await handle.stat()).isFile()) await handle.datasync();
   } finally {
     await handle.close();
   }
 }
 
-/** Whether the last line of a file has no end, as far as it may be read. */
+/** Whether the file's last line lacks its newline. False if the file cannot be read. */
 function endsInLine(file: string): boolean {
   const found = statSync(file, { throwIfNoEntry: false });
-  // To open a pipe would wait for whoever reads it.
+  // Opening a pipe would block until its other end is opened.
   if (!found?.isFile() || found.size === 0) return false;
   let descriptor: number | undefined;
   try {

@@ -1,6 +1,6 @@
-// Opens the CAs of a configuration for a node that has a database: what the database knows of a CA
-// is known before any key is made, and a CA is opened only if it is the same as before.
-// Invariant: no new CA is made silently, and none beside a database that was used with another.
+// Opens the configured CAs and checks them against the database, before any key is generated.
+// Invariant: a CA is never created silently, and never opened or created with a database that was
+// used with a different one.
 
 import { hash, randomBytes } from 'node:crypto';
 import { existsSync, statSync } from 'node:fs';
@@ -22,9 +22,9 @@ import { hostOf } from './own-certificate.ts';
 import type { Authorities } from './policy.ts';
 import { databaseName } from './store.ts';
 
-/** `ca/ID` in the small facts: identifiers of keys, separated by spaces. */
+/** The metadata entry `ca/ID` holds a CA's key IDs, separated by spaces. */
 const FACT = 'ca/';
-/** Certificates that are looked at together. */
+/** Records per query. */
 const PAGE = 500;
 
 export type CaFiles = readonly CaFile[];
@@ -53,12 +53,12 @@ export async function openAuthorities(
   return { authorities, files };
 }
 
-/** Everything that was signed for any CA since its files were made. */
+/** All certificates and root CRLs added to any CA since it was created. */
 export async function readCaFiles(store: Pick<Store, 'select'>): Promise<CaFiles> {
   return (await store.select({ kind: 'ca-file', limit: PAGE })).map(caFileIn);
 }
 
-/** Opens the CAs of a running node again; one that cannot be opened stays as it was. */
+/** Reloads the CAs of a running node. A CA that fails to load stays as it was. */
 export function reopenAuthorities(
   config: Config,
   authorities: Map<string, OpenedCa>,
@@ -68,7 +68,7 @@ export function reopenAuthorities(
   const database = databaseName(config.database);
   for (const ca of config.ca) {
     try {
-      // Only this very CA: its files can be gone by now, or be those of the next one already.
+      // Require the same keys: the files may have been deleted or replaced by now.
       const { keyIds } = authorities.get(ca.id)!;
       const opened = open(config, ca, files, { database, keyIds });
       authorities.set(ca.id, opened);
@@ -81,7 +81,7 @@ export function reopenAuthorities(
   }
 }
 
-/** Notes which CAs a node runs with, once it does: a start that failed may have had the wrong ones. */
+/** Records the CAs' key IDs. Call after startup, as a failed start may have had the wrong CAs. */
 export async function rememberAuthorities(store: Store, authorities: Authorities): Promise<void> {
   const facts = await store.meta();
   const meta = new Map<string, string>();
@@ -97,8 +97,8 @@ function keyIdsIn(fact: string | undefined): ReadonlySet<string> | undefined {
 }
 
 /**
- * For a CA that would be made and that no fact knows: an empty set if the database has certificates
- * of it, perhaps from other nodes. It is looked through once in the life of a CA.
+ * For a CA with no files and no metadata entry: an empty set if the database has certificates from
+ * it, perhaps from other nodes. This scan happens only once in a CA's life.
  */
 async function forgottenKeyIds(
   { id, keyFile, certFile }: CaConfig,
@@ -140,7 +140,7 @@ function openOne(
   return authority;
 }
 
-/** A CA that is made on a machine whose clock is years behind is over before it begins. */
+/** A CA created while the clock is years behind would already have expired. */
 export function refuseByClock({ id, keyFile, certFile }: CaConfig, nowMs: number): void {
   if (existsSync(keyFile) || existsSync(certFile)) return;
   const reason = implausible(nowMs);
@@ -163,7 +163,7 @@ export function fingerprint(pem: string): string {
   return digest.toUpperCase().replace(/..(?=.)/g, '$&:');
 }
 
-/** `ownUrl`: what this CA certifies for our own listener, if it does. */
+/** `ownUrl`: our own listener's URL, if this CA issues its certificate. */
 function warnOfLimits(
   { id, limits }: CertificateAuthority,
   ownUrl: string | undefined,
@@ -188,7 +188,7 @@ function warnOfLimits(
   log.warn('ca', "clients will reject this server's certificate", { id, reason, fix });
 }
 
-/** GnuTLS takes a revoked certificate for good if it also has the list of another CA of this name. */
+/** GnuTLS accepts a revoked certificate if it also has the CRL of another CA with that name. */
 function warnOfNames(authorities: Authorities, log: Log): void {
   const ids = new Map<string, string>();
   for (const [id, { issuer, heirs }] of authorities) {
@@ -207,7 +207,7 @@ function isCertifiedHere({ tls }: Config): boolean {
   return tls.enabled && tls.certFile === undefined;
 }
 
-/** A CA as its files are opened with. */
+/** The settings with which a CA's files are opened. */
 export function plainConfig(config: Config, ca: CaConfig): PlainCaConfig {
   const { crlUrl: _, ocspUrl, ...rest } = ca;
   return {
@@ -219,7 +219,7 @@ export function plainConfig(config: Config, ca: CaConfig): PlainCaConfig {
   };
 }
 
-/** A revocation list speaks for all certificates of a name (RFC 5280 §5), so no two CAs are to have one. */
+/** A CRL covers all certificates with its issuer name (RFC 5280 §5), so names must be unique. */
 function ownName({ ca: all }: Config, { id, commonName, organization }: CaConfig): string {
   const alike = all.filter((one) => {
     return one.commonName === commonName && one.organization === organization;

@@ -1,7 +1,6 @@
-// Backups of a node: its database, whatever that is kept in, and if wanted the files of its CAs
-// under a passphrase; and how they become a node again.
-// Invariant: nothing that is there is overwritten, and nothing is changed before all is known to be
-// right. Never here: the format of a backup (io/store/sql/sqlite-backup.ts).
+// Backup and restore of a node: its database, of any type, and optionally its CA files, encrypted
+// with a passphrase. Invariant: nothing is overwritten, and nothing changes until all checks have
+// passed. Never here: the backup format (io/store/sql/sqlite-backup.ts).
 
 import { randomBytes, scryptSync } from 'node:crypto';
 import { existsSync, renameSync } from 'node:fs';
@@ -30,13 +29,13 @@ const PUBLIC = 0o644;
 
 export interface Restored {
   readonly records: number;
-  /** Files of CAs that were written. */
+  /** The CA files that were written. */
   readonly files: readonly string[];
-  /** Where the database is that was there before. */
+  /** Where the previous database was moved. */
   readonly before: string | undefined;
 }
 
-/** Saves what the database holds at this moment; the node may run. */
+/** Saves a snapshot of the database. The node may be running. */
 export async function backUp(
   config: Config,
   file: string,
@@ -57,7 +56,7 @@ export async function backUp(
   });
 }
 
-/** Fills the configured database, and puts files of CAs where they are missing. */
+/** Restores into the configured database, and writes any missing CA files. */
 export async function restore(
   config: Config,
   file: string,
@@ -82,7 +81,7 @@ export async function restore(
   });
 }
 
-/** The database that is to be filled. One that has a part of the same backup already is filled up. */
+/** Opens the database to restore into. An interrupted restore of the same backup is resumed. */
 async function emptyStore(
   database: DatabaseConfig,
   mark: string,
@@ -104,7 +103,7 @@ async function emptyStore(
       : `use --force to replace it and keep the old one as ${before}`;
     throw new OperatorError(`${name} is not empty; ${remedy}`);
   }
-  // SQLite leaves the log to the last who has the file open. That one would delete the next log.
+  // A remaining WAL means that the file is still open. That program would delete the new WAL.
   if (existsSync(`${target.path}-wal`)) {
     throw new OperatorError(`${name} is in use by another program; stop that program first`);
   }
@@ -115,7 +114,7 @@ async function emptyStore(
 type Places = Pick<Config, 'ca' | 'mtc'>;
 
 interface CaFile {
-  /** What it is, whatever the path on this machine. */
+  /** Its name in the backup, independent of its path on this machine. */
   readonly name: string;
   readonly path: string;
   readonly mode: number;
@@ -157,7 +156,7 @@ function keyOf(passphrase: string, salt: Uint8Array): Uint8Array {
   return scryptSync(passphrase.normalize('NFC'), salt, 32, SCRYPT);
 }
 
-/** What is to be written. Throws when another CA is in its place. */
+/** The files to write. Throws if a different CA's files are in the way. */
 function missingFiles(
   config: Places,
   saved: ReadonlyMap<string, string>,

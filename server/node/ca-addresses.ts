@@ -1,23 +1,23 @@
-// Where programs find lists and certificates of a CA, as its certificates tell them (RFC 5280
-// §4.2.1.13, §4.2.2.1): plain HTTP, since whoever checks our TLS would need them first.
-// Invariant: an address is written into a certificate only where the configuration says that somebody
-// answers there. Never here: what is answered (core/contract/ca-paths.ts).
+// The CRL and issuer URLs that go into certificates (RFC 5280 §4.2.1.13, §4.2.2.1). They use plain
+// HTTP, because a client would need them to verify our TLS. Invariant: a URL goes into a
+// certificate only if the configuration says that it is served. Never here: the resources
+// themselves (core/contract/ca-paths.ts).
 
 import { caUrl } from '../../core/contract/ca-paths.ts';
 import type { CaConfig, Config } from '../../io/config/index.ts';
 import { parseListenAddress } from '../../io/config/setting/address.ts';
 
-/** Whatever is absent stands in no certificate. */
+/** An absent URL is left out of certificates. */
 export interface CaAddresses {
-  /** The list of the issuing CA, and its certificate. */
+  /** The issuing CA's CRL and certificate. */
   readonly crlUrl?: string;
   readonly issuerUrl?: string;
-  /** The same of the root. */
+  /** The root's CRL and certificate. */
   readonly rootCrlUrl?: string;
   readonly rootUrl?: string;
 }
 
-/** What the certificates of a CA refer to. `crl_url` counts before `ca_listen_addr`. */
+/** The URLs for a CA's certificates. `crl_url` takes precedence over `ca_listen_addr`. */
 export function caAddresses(config: Config, { id, crlUrl }: CaConfig): CaAddresses {
   const base = baseOf(crlUrl) ?? listenerOf(config);
   if (base === undefined) return crlUrl === undefined ? {} : { crlUrl };
@@ -29,7 +29,7 @@ export function caAddresses(config: Config, { id, crlUrl }: CaConfig): CaAddress
   };
 }
 
-/** The addresses of an heir of that CA: only we serve them. */
+/** The URLs for a successor of that CA (after a re-key). Only Akamu serves them. */
 export function heirAddresses(
   config: Config,
   { crlUrl }: CaConfig,
@@ -40,7 +40,7 @@ export function heirAddresses(
   return { crlUrl: caUrl(base, 'crl-of', id), issuerUrl: caUrl(base, 'issuer-of', id) };
 }
 
-/** Who serves `/ca/crl` serves the rest as well. */
+/** A server that serves `/ca/crl` also serves the rest of `/ca/`. */
 function baseOf(crlUrl: string | undefined): string | undefined {
   return /^(http:\/\/.+)\/ca\/(?:[^/]+\/)?crl$/.exec(crlUrl ?? '')?.[1];
 }

@@ -1,6 +1,6 @@
-// Looks after the CAs of a running node: takes over what an operator had signed for them, on whichever
-// node that was, and tells months ahead when one ends, in the log and as a metric.
-// Invariant: a CA that cannot be opened again stays as it was.
+// Monitors the CAs of a running node. Picks up certificates and CRLs that an operator added on any
+// node, and warns of expiry months ahead, in the log and as a metric. Invariant: a CA that fails to
+// reload stays as it was.
 
 import { issuingOf } from '../../core/ca/rollover.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
@@ -14,9 +14,9 @@ import type { Authorities } from './policy.ts';
 export interface Watched {
   readonly config: () => Config;
   readonly authorities: Map<string, OpenedCa>;
-  /** What was signed since the files were made; undefined while the database is away. */
+  /** The files added to the CAs since creation; undefined while the database is unavailable. */
   readonly files: () => Promise<CaFiles | undefined>;
-  /** Puts the policy in force that follows from all this. */
+  /** Recomputes and applies the policy. */
   readonly changed: () => void;
   readonly log: Log;
   readonly metrics: Metrics;
@@ -25,7 +25,7 @@ export interface Watched {
 const CHECK_MS = 5_000;
 const MONTHS_MS = 180 * DAY_MS;
 
-/** Watches until the function is called that it returns. */
+/** Starts watching. Returns a function that stops it. */
 export function watchAuthorities(watched: Watched, first: CaFiles): () => void {
   let known = first;
   let told = dayOf(Date.now());
@@ -53,7 +53,7 @@ export function watchAuthorities(watched: Watched, first: CaFiles): () => void {
   return () => clearInterval(timer);
 }
 
-/** Warns of every CA that ends soon, or has ended. */
+/** Warns about every CA that has expired or expires soon. */
 export function tellOfEnds(
   { config, authorities, log }: Pick<Watched, 'config' | 'authorities' | 'log'>,
   nowMs: number,
@@ -77,7 +77,7 @@ export function tellOfEnds(
   }
 }
 
-/** Clients need the next certificate of a root in time. */
+/** Clients need time to install the next root certificate. */
 function tellOfRoot(
   { rootExpiresMs }: CertificateAuthority,
   id: string,

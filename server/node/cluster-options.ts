@@ -1,6 +1,5 @@
-// From configuration and CA to what the core, the channel and the keys of a node go by.
-// Invariant: what all nodes of a cluster must have in common follows from the CA key and from
-// nothing else.
+// Derives the options for gossip, the peer channel and node keys from the configuration and the CA.
+// Invariant: everything that the nodes of a cluster must share is derived from the CA key alone.
 
 import type { DigestKey } from '../../core/crdt/digest.ts';
 import type { DeltaLimits } from '../../core/crdt/serve.ts';
@@ -15,13 +14,13 @@ import type { CertificateAuthority } from '../ca/ca.ts';
 import { GOSSIP_PATHS } from '../peer/paths.ts';
 
 /**
- * A page: large enough that a new node is in sync soon, small enough that merging one leaves ACME
- * requests waiting for some milliseconds only (`npm run bench -- join` shows it).
+ * The size of a delta: large enough that a new node syncs quickly, small enough that merging one
+ * delays ACME requests by only a few milliseconds (see `npm run bench -- join`).
  */
 export const PAGE: DeltaLimits = { records: 500, bytes: 512 * 1024 };
-/** A page for a new node, while no client waits: what each message costs is paid less often. */
+/** Larger deltas for a new node, which has no clients yet, to cut the per-message overhead. */
 const BULK_PAGE: DeltaLimits = { records: 2_000, bytes: 2 * 1024 * 1024 };
-/** What a sealed body may grow to when it is opened: a page and a push, and room. */
+/** The maximum size of a decompressed message: a delta and a push, plus headroom. */
 const INFLATED_BYTES = 64 * 1024 * 1024;
 
 /** Where other nodes find this one's admin listener. */
@@ -32,7 +31,7 @@ export function advertisedUrl({ gossip, admin }: Config, hostname: string): stri
   return urlOf(address, hostname);
 }
 
-/** The names by which operators may call this host, beside its addresses. */
+/** The host names at which operators can reach this machine. */
 export function ownNames({ baseUrl, gossip, admin }: Config, hostname: string): readonly string[] {
   const address = parseListenAddress(admin.listenAddr);
   const urls = [baseUrl, ...(gossip?.advertiseUrl === undefined ? [] : [gossip.advertiseUrl])];
@@ -69,7 +68,7 @@ export function channelLimits(config: GossipConfig): ChannelLimits {
   };
 }
 
-/** Under which all nodes of a cluster compare what they hold. */
+/** The key of the digests with which nodes compare their state. */
 export function digestKey(authority: CertificateAuthority): DigestKey {
   const view = new DataView(authority.deriveSecret('cluster state digest').slice().buffer);
   return [view.getUint32(0), view.getUint32(4), view.getUint32(8), view.getUint32(12)];

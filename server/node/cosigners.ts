@@ -1,7 +1,7 @@
-// Has outside cosigners sign the checkpoints of this node (c2sp.org/tlog-witness). They are what finds a
-// log that was forked with its own key.
-// Invariant: the log never waits for them; a checkpoint that they have yet to sign is served without
-// their lines. Never here: what is said to them (server/issuance-log/witness.ts).
+// Has external cosigners sign this node's checkpoints (c2sp.org/tlog-witness). They detect a log
+// that was forked using its own key. Invariant: the log never waits for them; a checkpoint is
+// served without the cosignatures that it does not have yet. Never here: the protocol messages
+// (server/issuance-log/witness.ts).
 
 import type { Config } from '../../io/config/index.ts';
 import { trustAnchorIdOf } from '../../io/config/log-settings.ts';
@@ -24,18 +24,18 @@ import { PeerClient, type PeerResponse } from '../peer/https-client.ts';
 interface Witness {
   readonly url: string;
   readonly cosigner: Cosigner;
-  /** How many entries it has seen, as far as it has told. */
+  /** The log size that it last reported having seen. */
   seen: number;
-  /** What it has signed last. */
+  /** Its latest cosignature. */
   signed: { readonly size: number; readonly lines: string };
-  /** Why it has not signed the next one. */
+  /** Why the last cosigning request failed. */
   fault: string | undefined;
 }
 
-/** How far a cosigner has signed, as operators see it. */
+/** A cosigner's progress, as shown to operators. */
 export interface CosignerStatus {
   readonly url: string;
-  /** Entries of the log that it has signed for, since this node has started. */
+  /** The largest log size that it has cosigned since this node started. */
   readonly size: number;
   readonly reason: string | null;
 }
@@ -54,7 +54,7 @@ export class Cosigners {
   readonly #timer: NodeJS.Timeout;
   #isAsking = false;
 
-  /** `logId`: trust anchor id of the log. Throws an OperatorError for a cosigner nobody can know. */
+  /** `logId`: the log's trust anchor ID. Throws an OperatorError for an unusable cosigner key. */
   constructor(
     { mtc }: Pick<Config, 'mtc'>,
     logId: string,
@@ -72,7 +72,7 @@ export class Cosigners {
     this.#timer = setInterval(() => void this.ask(), LOOK_MS).unref();
   }
 
-  /** The lines below a checkpoint of this size, as far as there are any. */
+  /** The cosignature lines, if any, for the checkpoint of this size. */
   linesFor(size: number): string {
     const signed = this.#witnesses.filter((witness) => witness.signed.size === size);
     return signed.map((witness) => witness.signed.lines).join('');
@@ -84,7 +84,7 @@ export class Cosigners {
     });
   }
 
-  /** Has all who have yet to sign it sign the newest checkpoint. */
+  /** Sends the latest checkpoint to every cosigner that has not signed it yet. */
   async ask(): Promise<void> {
     if (this.#isAsking || this.#witnesses.length === 0) return;
     this.#isAsking = true;
@@ -95,7 +95,7 @@ export class Cosigners {
       const lacking = this.#witnesses.filter(({ signed }) => signed.size < checkpoint.size);
       await Promise.all(lacking.map((witness) => this.#askOne(witness, reader, checkpoint.note)));
     } catch {
-      // The database is away, which others tell of.
+      // Database outages are reported elsewhere.
     } finally {
       this.#isAsking = false;
     }
@@ -146,7 +146,7 @@ export class Cosigners {
     size: number,
     note: string,
   ): Promise<PeerResponse> {
-    // It may have been wrong, or have lost what it had seen: then it says so now.
+    // `seen` may be wrong, or the cosigner may have lost its state. If so, it responds with 409.
     const before = Math.min(seen, size);
     const proof = await growthProof(reader, before, size);
     const body = Buffer.from(addCheckpointBody(before, proof, note));
@@ -161,7 +161,7 @@ export class Cosigners {
   }
 }
 
-/** Throws an OperatorError for a file that lets nobody tell its signatures from others. */
+/** Loads a cosigner's key. Throws an OperatorError if the file cannot verify its signatures. */
 export function cosignerIn(file: string, trustAnchorId: string | undefined): Cosigner {
   const text = decodeText(readFileBytes(file)) ?? '';
   const reading = readCosigner(text, trustAnchorId && trustAnchorIdOf(trustAnchorId));
@@ -169,7 +169,7 @@ export function cosignerIn(file: string, trustAnchorId: string | undefined): Cos
   throw new OperatorError(`cosigner_id_cert_pem ${file}: ${reading.reason}`);
 }
 
-/** tlog-witness: a 409 says how many entries it has seen. */
+/** tlog-witness: the body of a 409 is the log size that the cosigner has seen. */
 function sizeIn({ body }: PeerResponse): number | undefined {
   const text = body.toString().trim();
   return /^\d{1,15}$/.test(text) ? Number(text) : undefined;

@@ -1,6 +1,6 @@
-// A node that is kept running: opens the database, starts the core on what is durable, and when
-// the database fails stops acknowledging and begins anew (fail-stop, then recovery).
-// Invariant: a driver that failed never answers again; its successor knows only what is durable.
+// Supervises a node: opens the database and starts the core from its durable state. If the database
+// fails, it stops acknowledging requests and restarts (fail-stop, then recovery). Invariant: a
+// failed driver never responds again, and its successor sees only durable state.
 
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -41,41 +41,41 @@ import type { OwnCertificate } from './own-certificate.ts';
 import { type Authorities, authorityOf } from './policy.ts';
 import { createRotation, type KeyRotation } from './rotation.ts';
 
-/** What a running node offers its operators. */
+/** The interface of a running node for operators and jobs. */
 export interface OperatorSide {
-  /** `by`: who wants it, for the log. Undefined when the node stopped before it was done. */
+  /** `by` names the caller in the log. Resolves to undefined if the node stopped first. */
   readonly command: Driver['command'];
-  /** Undefined when it works alone. */
+  /** Undefined in single-node mode. */
   readonly cluster:
     | {
         readonly descriptor: NodeDescriptor;
         readonly calls: {
           readonly skewSecs: ReadonlyMap<string, number>;
-          /** Why clients should not be served here, as far as the others show it. */
+          /** Why this node should not serve clients, judging by its peers' responses. */
           readonly fault: string | undefined;
-          /** By URL, why the node that should be there is not talked to. */
+          /** The connection error for each failing peer URL. */
           readonly reasons: ReadonlyMap<string, string>;
-          /** Who answers at a URL; rejects when nobody of this cluster does. */
+          /** Identifies the node at a URL. Rejects unless a node of this cluster responds. */
           readonly whoIs: (url: string) => Promise<NodeDescriptor>;
         };
-        /** Gives the node a new KEM key; undefined as above. */
+        /** Rotates the node's KEM key. Resolves to undefined if the node stopped first. */
         readonly rotate: (by?: string) => Promise<Result | undefined>;
       }
     | undefined;
   readonly records: Pick<Store, 'load' | 'select'>;
   /** Undefined where there is no issuance log. */
   readonly log: LogReader | undefined;
-  /** Why the log pauses on this node, if it alone cannot keep it. */
+  /** Why the issuance log is paused on this node, if it is. */
   readonly logFault?: string | undefined;
 }
 
 export type OperatorView = OperatorSide | 'stopped';
 
-/** Answers a request, at once or later; returns what to call when nobody waits any more. */
+/** Handles a request, now or later. Returns a function to call if the client disconnects. */
 export type Answerer = (web: WebRequest, answered: Answered) => () => void;
 
 export interface EngineOptions {
-  /** After a failure the database must be where it was; an empty one would hide its loss. */
+  /** After a failure the database must already exist; creating an empty one would hide its loss. */
   readonly open: (options: { readonly mustExist: boolean }) => Promise<Store>;
   readonly primitives: Primitives;
   readonly authorities: Authorities;
@@ -83,7 +83,7 @@ export interface EngineOptions {
   readonly log: Log;
   readonly audited: Ports['audited'];
   readonly watch: Watch;
-  /** Undefined: this node works alone. */
+  /** Undefined in single-node mode. */
   readonly cluster: ClusterOptions | undefined;
   /** Where the flight recorder writes; undefined: nothing is recorded. */
   readonly recordDir: string | undefined;
@@ -97,9 +97,9 @@ interface Running {
   readonly rotation: KeyRotation | undefined;
 }
 
-/** Pauses before the database is tried again; the last one repeats. */
+/** Delays between attempts to reopen the database. The last one repeats. */
 const RETRY_MS = [100, 500, 1000, 2000, 5000] as const;
-/** A node at rest asks its database this often, so that it is not ready once that is gone. */
+/** How often the database is checked, so that even an idle node notices losing it. */
 const CHECK_MS = 2_000;
 
 export class Engine {
@@ -108,14 +108,14 @@ export class Engine {
   #running: Running | undefined;
   #closed = false;
   #isLeaving = false;
-  /** Certificates of ours that are in no database yet. */
+  /** The server's own certificates that are not in the database yet. */
   readonly #unrecorded: OwnCertificate[] = [];
   #fault = 'starting';
   #reason: string | undefined;
-  /** Set while the clock of this node is the one that is wrong. */
+  /** Set while this node's clock disagrees with its peers'. */
   #clockFault: string | undefined;
   #checks: NodeJS.Timeout | undefined;
-  /** Peers by URL, once they were configured anew. */
+  /** The peer URLs, once they have been reconfigured. */
   #peers: readonly string[] | undefined;
 
   constructor(options: EngineOptions, policy: Policy) {
@@ -129,7 +129,7 @@ export class Engine {
     this.#checks = setInterval(() => this.#check(), CHECK_MS).unref();
   }
 
-  /** Handles a request, or says at once that the node cannot. */
+  /** Handles a request, or fails it immediately if the node cannot serve. */
   readonly answer: Answerer = (web, answered) => {
     const driver = this.#running?.driver;
     if (driver !== undefined && this.#clockFault === undefined)
@@ -144,7 +144,7 @@ export class Engine {
     return this.#isLeaving ? 'stopping' : (this.#running.node.unready ?? this.#clockFault);
   }
 
-  /** What the database or the peers said, for operators: it names hosts, and is nothing for clients. */
+  /** Error details from the database or peers. They name hosts, so only operators may see them. */
   get reason(): string | undefined {
     if (this.#running === undefined) return this.#reason;
     const { node, membership } = this.#running;
@@ -160,12 +160,12 @@ export class Engine {
     return this.#running?.store.stats();
   }
 
-  /** The issuance log as this node has it; undefined while the database is away. */
+  /** This node's copy of the issuance log; undefined while the database is unavailable. */
   logReader(log: string): LogReader | undefined {
     return this.#running && new LogReader(this.#running.store, log);
   }
 
-  /** What peers are answered with. */
+  /** The view of this node for handling peer requests. */
   readonly gossip = (): PeerView => {
     const { cluster } = this.#options;
     if (cluster === undefined) return 'alone';
@@ -174,7 +174,7 @@ export class Engine {
     return { driver, isLeaving: this.#isLeaving, settings: cluster.settings, ...membership };
   };
 
-  /** What operators are answered with. */
+  /** The view of this node for handling operator requests. */
   readonly operator = (): OperatorView => {
     if (this.#running === undefined) return 'stopped';
     const { driver, membership, rotation, store } = this.#running;
@@ -193,12 +193,12 @@ export class Engine {
     };
   };
 
-  /** Writes a certificate of ours down, as soon as the node can. */
+  /** Queues one of the server's own certificates to be stored as soon as possible. */
   readonly record = (own: OwnCertificate): void => {
     this.#unrecorded.push(own);
   };
 
-  /** What operators had signed for CAs; undefined while the database is away. */
+  /** The files that operators added to CAs; undefined while the database is unavailable. */
   readonly caFiles = async (): Promise<CaFiles | undefined> => {
     const store = this.#running?.store;
     return store && readCaFiles(store).catch(() => undefined);
@@ -208,18 +208,18 @@ export class Engine {
     return this.#running?.membership?.channel.stats();
   }
 
-  /** To be set before a policy with an issuance log is put in force. */
+  /** Must be set before applying a policy that has an issuance log. */
   logKey: LogKey | undefined;
-  /** Makes certificates that the log proves; to be set with its key. */
+  /** Issues Merkle Tree certificates. Must be set together with `logKey`. */
   issueLogged: LogCa['issue'] | undefined;
 
-  /** Why the log pauses on this node; and what is to be called when its votes cannot be kept. */
+  /** Why the log is paused on this node, and the callback for when its vote file fails. */
   logFault: string | undefined;
   logFailed: (error: unknown) => void = (error) => {
     throw error;
   };
 
-  /** Puts a new policy, and new peers, in force. */
+  /** Applies a new policy and peer list. */
   configure(policy: Policy, peers: readonly string[] | undefined): void {
     this.#policy = policy;
     this.#peers = peers;
@@ -227,14 +227,14 @@ export class Engine {
     this.#running?.driver.submit({ kind: 'configure', policy: current, peers });
   }
 
-  /** Before a stop others get its work and its records: the URLs of those that lack some still. */
+  /** Hands work and records to peers before stopping. Returns the URLs of those still behind. */
   async leave(): Promise<readonly string[]> {
     this.#isLeaving = true;
     const result = await this.#running?.driver.command({ kind: 'leave' });
     return result?.ok ? (result.value.lacking ?? []) : [];
   }
 
-  /** Finishes what was acknowledged and lets go of the database. */
+  /** Finishes acknowledged work and closes the database. */
   async close(): Promise<void> {
     this.#closed = true;
     clearInterval(this.#checks);
@@ -246,7 +246,7 @@ export class Engine {
     await running?.store.close();
   }
 
-  /** Until it is durable a node is told again and again, and its successor too. */
+  /** Retries each certificate until it is durable, across restarts of the core. */
   #recordOwn(): void {
     const driver = this.#running?.driver;
     if (driver === undefined) return;
@@ -273,7 +273,7 @@ export class Engine {
         }));
       await this.#beginOn(store, membership);
     } catch (error) {
-      // Their threads would keep a process alive that has given up.
+      // Their threads would keep the process alive after a failed start.
       await leave(membership);
       await store.close().catch(() => {});
       throw error;
@@ -381,7 +381,7 @@ export class Engine {
     await failed?.store.close().catch(() => {});
     for (let attempt = 0; !this.#closed; attempt++) {
       const delayMs = RETRY_MS[Math.min(attempt, RETRY_MS.length - 1)]!;
-      // Not awaited by a process that has nothing else to do: it is to end.
+      // Unreferenced, so that the timer does not keep an otherwise finished process alive.
       await sleep(delayMs, undefined, { ref: false });
       if (this.#closed) return;
       try {

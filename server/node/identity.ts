@@ -1,6 +1,6 @@
-// Who this node is, kept in its database: an id, drawn at the first start or that of its keys, and
-// what was durable of its replica. Invariant: both are durable before the first event, and the database has just taken
-// a write.
+// Loads this node's identity from its database: its ID (random at first start, or derived from its
+// keys) and its durable replica state. Invariant: both are durable before the first event, and the
+// database has just accepted a write.
 
 import { randomBytes } from 'node:crypto';
 import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
@@ -17,8 +17,8 @@ export interface NodeIdentity {
 }
 
 /**
- * Reads the identity, or makes one on a fresh database. `boot` names this process. In a cluster the
- * id is `keyed`, that of the node's keys, from the first start with them on.
+ * Reads the identity, or creates one in a fresh database. `boot` identifies this process. In a
+ * cluster, `keyed` (the ID derived from the node's keys) replaces any stored ID.
  */
 export async function loadIdentity(
   store: Store,

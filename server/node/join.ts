@@ -1,6 +1,6 @@
-// A node's part in its cluster, opened on its database: its keys, the channel they make, the way
-// out to peers, and what the core is told. Invariant: keys are durable before anybody hears of
-// them, and stay the node's for good.
+// Sets up a node's cluster membership from its database: its keys, the encrypted channel, the
+// client for calling peers, and the core's gossip options. Invariant: keys are durable before any
+// peer sees them, and belong to the node permanently.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
@@ -27,7 +27,7 @@ import { Notices } from '../peer/peer-log.ts';
 import { channelLimits, gossipOptions } from './cluster-options.ts';
 import type { RotationOptions } from './rotation.ts';
 
-/** A start does not wait for longer to hear whether this node runs already. */
+/** How long startup waits to find out whether this node is already running elsewhere. */
 const COPY_WAIT_MS = 3_000;
 
 export interface ClusterOptions {
@@ -37,13 +37,13 @@ export interface ClusterOptions {
   readonly authority: CertificateAuthority;
   readonly log: Log;
   readonly metrics: Metrics;
-  /** What all nodes have in common, as the configuration in force has it. */
+  /** The settings that all nodes must share, from the active configuration. */
   readonly settings: () => SharedSettings;
 }
 
-/** What a node in a cluster has beside its core. */
+/** The parts of a clustered node outside its core. */
 export interface Membership {
-  /** As it introduces itself now. */
+  /** The descriptor that the node currently sends in handshakes. */
   readonly descriptor: NodeDescriptor;
   readonly gossip: GossipOptions;
   readonly channel: Channel;
@@ -106,8 +106,8 @@ export async function leaveCluster({
 }
 
 /**
- * A database that was copied with a whole machine, or to make one more node, is the node that it was
- * copied from, which may be running where this one was or is to be found.
+ * A copied database (from a cloned machine, or to add a node) has the identity of the original.
+ * Refuses to start if the original is running at this node's previous or configured URL.
  */
 async function refuseCopy(calls: Calls, urls: readonly string[]): Promise<void> {
   const answers = [...new Set(urls)].map(async (url) => {

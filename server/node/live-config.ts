@@ -1,7 +1,6 @@
-// The configuration that a running server goes by. SIGHUP and `akamu reload` have the file read
-// again, and hear the same of it.
-// Invariant: a file with a mistake, or one that was cut off, changes nothing. Never here: what can
-// change while the server runs (reload.ts).
+// The active configuration of a running server. SIGHUP and `akamu reload` both reload the file in
+// the same way. Invariant: an invalid or truncated file changes nothing. Never here: which settings
+// can be reloaded (reload.ts).
 
 import {
   type Config,
@@ -15,15 +14,15 @@ import type { Log } from '../../io/log.ts';
 import type { Report } from './audit-log.ts';
 import { reloadChanges } from './reload.ts';
 
-/** What came of a reload; settings are named as the file has them: `section.key`. */
+/** The result of a reload. Settings are named as in the file: `section.key`. */
 export type Reloaded =
   | {
       readonly ok: true;
       /** Null for the built-in defaults. */
       readonly file: string | null;
-      /** What changed and is in force now. */
+      /** The settings that changed, with their new values. */
       readonly changed: { readonly [key: string]: unknown };
-      /** What differs from the file until the server is started again. */
+      /** Changed settings that take effect only after a restart. */
       readonly needRestart: readonly string[];
     }
   | { readonly ok: false; readonly mistakes: readonly ConfigError[] };
@@ -49,12 +48,11 @@ export class LiveConfig {
     this.#report = report;
   }
 
-  /** What is in force. */
   get current(): Config {
     return this.#current;
   }
 
-  /** `by`: the operator who wants it; absent for a signal. */
+  /** `by` is the operator who requested the reload; absent for a signal. */
   readonly reload = (by?: string): Reloaded => {
     const loaded = this.#read();
     const mistakes = loaded.ok ? openings(this.#current, loaded) : loaded.errors;
@@ -84,7 +82,7 @@ export class LiveConfig {
   };
 }
 
-/** Null for a setting that was taken out of the file. */
+/** Null for a setting that was removed from the file. */
 function valueAt(shown: unknown, key: string): unknown {
   const inside = (branch: unknown, name: string): unknown => {
     return (branch as { readonly [name: string]: unknown } | undefined)?.[name];

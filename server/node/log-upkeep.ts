@@ -1,7 +1,7 @@
-// Keeps the issuance log of a node open. Where the folder of its key cannot be read or written, the log
-// pauses and everything else goes on; it is tried again until that is mended.
-// Invariant: what was signed is served also while the log pauses. Never here: what an operator has to
-// decide, such as which key is right: that stops a start.
+// Keeps a node's issuance log open. If the directory of its key is unreadable or unwritable, the
+// log pauses and is retried until that is fixed, while everything else keeps running. Invariant:
+// signed data is still served during a pause. Never here: problems that need an operator's
+// decision, such as which key is right; those abort startup.
 
 import { dirname } from 'node:path';
 import type { LogPolicy } from '../../core/contract/log.ts';
@@ -35,11 +35,11 @@ export class LogUpkeep {
   readonly #file: string;
   #opened: NodeLog | undefined;
   #fault: FolderFault | undefined;
-  /** There is no key yet, and this node may make it. */
+  /** There is no key yet, and this node may create it. */
   #isNew = false;
   #timer: NodeJS.Timeout | undefined;
 
-  /** Opens the log. Throws an OperatorError for what stops a start. */
+  /** Opens the log. Throws an OperatorError for problems that abort startup. */
   constructor(host: LogHost) {
     const { config, authorities } = host;
     this.#host = host;
@@ -52,19 +52,19 @@ export class LogUpkeep {
     }
   }
 
-  /** As it is served, also while it pauses. */
+  /** The log to serve, even while it is paused. */
   get opened(): NodeLog | undefined {
     return this.#opened;
   }
 
-  /** Undefined while this node keeps no log. */
+  /** Undefined while the log is disabled or paused on this node. */
   get policy(): LogPolicy | undefined {
     return this.#fault === undefined ? this.#opened?.policy : undefined;
   }
 
   /**
-   * Once the node has an id: makes the key of a new log, and from now on ends and begins the pauses of the log.
-   * `changed`: puts the policy in force.
+   * Call once the node has an ID. Creates the key of a new log, and from then on pauses and resumes
+   * the log as needed. `changed` applies the new policy.
    */
   async begin(
     engine: LogEngine,
@@ -81,7 +81,7 @@ export class LogUpkeep {
       this.#pause(folderFault(`cannot write to ${dirname(this.#file)}`, error));
       tell();
     };
-    // Read once: after a failure the engine takes another store.
+    // Read once, because the engine replaces the store after a failure.
     const node = (await store.meta()).get('node');
     assert(node !== undefined, 'a node that has started has an id');
     if (this.#isNew && this.#tryAgain(node, foreseen)) tell();
@@ -100,7 +100,7 @@ export class LogUpkeep {
     this.#opened?.close();
   }
 
-  /** `judge`: what an error means, or throws it. */
+  /** `judge` converts an error into a reason to pause, or rethrows it. */
   #tryAgain(node: string, judge: (error: unknown) => FolderFault): boolean {
     const { config, log } = this.#host;
     try {
@@ -115,7 +115,7 @@ export class LogUpkeep {
     }
   }
 
-  /** False when there is no key. Where no vote can be written the log is served all the same. */
+  /** False if there is no key. The log is still served if the vote file is unwritable. */
   #open(): boolean {
     const { config, authorities, reader, log } = this.#host;
     this.#opened ??= openNodeLog(config, authorities, reader, log);
@@ -123,7 +123,7 @@ export class LogUpkeep {
     return this.#opened !== undefined;
   }
 
-  /** Says once for each reason why the log pauses. */
+  /** Pauses the log. Each new reason is logged once. */
   #pause(fault: FolderFault): void {
     const { message: reason } = fault;
     if (reason !== this.#fault?.message) {
@@ -134,7 +134,7 @@ export class LogUpkeep {
   }
 }
 
-/** Anything else stops a start. */
+/** Any other error aborts startup. */
 function foreseen(error: unknown): FolderFault {
   if (error instanceof FolderFault) return error;
   throw error;

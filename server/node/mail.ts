@@ -1,19 +1,19 @@
-// From [email_challenge] of the configuration to how mails leave, and to who is believed about answers.
-// Invariant: read anew for each mail, since it can change while the server runs.
+// Derives from [email_challenge] how challenge emails are sent and how replies are verified.
+// Invariant: the settings are read again for each email, because they can be reloaded.
 
 import type { Config } from '../../io/config/index.ts';
 import type { Log } from '../../io/log.ts';
 import type { MailWay } from '../../io/validate/email-reply-00.ts';
 import { type AnswerReading, type Judge, readAnswer } from '../../io/validate/mail-answer.ts';
 
-/** Undefined where no address is certified. */
+/** Undefined if email challenges are not configured. */
 export function mailWayOf({ emailChallenge, notices }: Config): MailWay | undefined {
   const { domains, fromAddress: from, replyTo, smtpUrl = notices.smtpUrl } = emailChallenge;
   if (domains.length === 0 || from === undefined || smtpUrl === undefined) return undefined;
   return { smtpUrl, from, ...(replyTo !== undefined && { replyTo }) };
 }
 
-/** Reads answers to these mails; what is none is told to the log, as nobody else gets to see it. */
+/** Reads replies to challenge emails. Logs rejected ones, since no one else would see them. */
 export function answerReader(
   config: () => Config,
   resolver: Judge['resolver'],

@@ -1,6 +1,6 @@
-// Opens the issuance log that a configuration asks for, once the node has an id: with the key that is
-// there, or with a new one where no other node can have one already.
-// Invariant: a cluster never gets a second log because a file was not copied.
+// Opens the configured issuance log once the node has an ID. It uses the existing key, or creates
+// one if no other node can have one already. Invariant: a cluster never gets a second log because a
+// file was not copied.
 
 import { randomBytes } from 'node:crypto';
 import { dirname } from 'node:path';
@@ -23,7 +23,7 @@ import { heirAddresses } from './ca-addresses.ts';
 import { type CosignerStatus, Cosigners } from './cosigners.ts';
 import type { Authorities } from './policy.ts';
 
-/** The key that is there. Throws an OperatorError; a FolderFault if it cannot be read now. */
+/** The existing key, if any. Throws an OperatorError, or a FolderFault if it is unreadable. */
 function keyOf(config: Config): ReturnType<typeof readLogKey> {
   const file = logKeyFile(config);
   return inFolder(`cannot read ${file}`, () => readLogKey(file));
@@ -33,7 +33,7 @@ function keyOf(config: Config): ReturnType<typeof readLogKey> {
 export function requireLogKey(config: Config, authorities: Authorities): void {
   if (!config.mtc.enabled || keyOf(config) !== undefined) return;
   const isAlone = (config.gossip?.peers.length ?? 0) === 0;
-  // The first node of a cluster makes everything that the others get.
+  // The first node of a cluster creates the keys that the others copy.
   const isFirst = [...authorities.values()].every(({ made }) => made !== undefined);
   if (isAlone || isFirst) return;
   throw new OperatorError(
@@ -42,16 +42,16 @@ export function requireLogKey(config: Config, authorities: Authorities): void {
   );
 }
 
-/** The log of a node: what the core asks of it, and what everybody may read. */
+/** A node's issuance log: the operations that the core needs, and the public view. */
 export interface NodeLog {
   readonly policy: LogPolicy;
   /**
-   * To be called before the node votes. Throws a FolderFault if it cannot note its votes now, and another
-   * OperatorError if those that are there are on another log.
+   * Call before the node votes. Throws a FolderFault if the vote file is not accessible, and
+   * another OperatorError if it belongs to a different log.
    */
   readonly requireVotes: () => void;
   readonly key: SigningKey;
-  /** Makes the certificates that the log proves. */
+  /** Issues Merkle Tree certificates. */
   readonly issue: LogCa['issue'];
   readonly view: () => LogView;
   readonly cosigners: () => readonly CosignerStatus[];
@@ -59,8 +59,8 @@ export interface NodeLog {
 }
 
 /**
- * Undefined when the configuration asks for none, or its key has yet to be made. The CA of the log gets
- * its place among `authorities`. `reader` answers undefined while the database is away.
+ * Undefined if the log is disabled or has no key yet. Adds the log's CA to `authorities`. `reader`
+ * returns undefined while the database is unavailable.
  */
 export function openNodeLog(
   config: Config,
@@ -97,7 +97,7 @@ export function openNodeLog(
   };
 }
 
-/** The votes on one log, taken for those on another, would end both. */
+/** Applying one log's votes to another would break both. */
 function requireSameLog(votes: VoteFile, file: string): void {
   if (votes.claim()) return;
   throw new OperatorError(
@@ -107,7 +107,7 @@ function requireSameLog(votes: VoteFile, file: string): void {
   );
 }
 
-/** Gives a node the log; before a policy that has it. */
+/** Gives the engine the log's key and issuer. Call before applying a policy that uses them. */
 export function keepLog(
   engine: { logKey: SigningKey | undefined; issueLogged: LogCa['issue'] | undefined },
   log: NodeLog | undefined,
@@ -116,7 +116,7 @@ export function keepLog(
   engine.issueLogged = log?.issue;
 }
 
-/** As the default CA issues, with its own list of what was revoked. */
+/** The default CA's settings, but with a separate CRL. */
 function caConfig(config: Config): Parameters<typeof openLogCa>[0] {
   const ca = config.ca.find(({ isDefault }) => isDefault)!;
   const { crlUrl: _, ocspUrl: __, issuerUrl: ___, ...plain } = plainConfig(config, ca);
@@ -124,8 +124,8 @@ function caConfig(config: Config): Parameters<typeof openLogCa>[0] {
 }
 
 /**
- * Makes the key of a new log, which this node founds, if the configuration asks for one and there is
- * none. Answers whether it did.
+ * Creates the key of a new log with this node as its founder, if the log is enabled and has no key.
+ * Returns whether it did.
  */
 export function foundLog(config: Config, node: string, log: Pick<Log, 'warn'>): boolean {
   const file = logKeyFile(config);

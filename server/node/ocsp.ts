@@ -1,7 +1,7 @@
-// OCSP answers (RFC 6960). What the status is, the core is asked each time, so a revocation shows in the
-// next answer; the signature over it is kept for as long as it says the same. Times are those of
-// a grid, not of the request: so all nodes give one answer, byte for byte.
-// Invariant: what strangers can cause is bounded: time for signatures, lookups under way, bytes kept.
+// Builds OCSP responses (RFC 6960). The core is asked for the status every time, so a revocation
+// shows in the next response; signed responses are cached until their content changes. Times are
+// rounded to fixed intervals, so all nodes return byte-identical responses. Invariant: anonymous
+// clients can cause only bounded signing time, concurrent lookups and cache size.
 
 import { hash } from 'node:crypto';
 import { CA_PATHS } from '../../core/contract/ca-paths.ts';
@@ -30,40 +30,40 @@ import type { Authorities } from './policy.ts';
 
 export interface OcspAnswer {
   readonly der: Uint8Array;
-  /** What caches go by; undefined: this answer is for whoever has asked, and for now. */
+  /** For HTTP caching; undefined if the response is only valid for this request. */
   readonly fresh: Pick<SingleResponse, 'thisUpdateMs' | 'nextUpdateMs'> | undefined;
 }
 
 export interface OcspOptions {
   readonly authorities: Authorities;
-  /** How long the revocation lists of a CA may be used: answers are valid for as long, and a week at most. */
+  /** The lifetime of a CA's CRLs. Responses are valid for as long, up to a week. */
   readonly validityMs: (ca: string) => number;
-  /** Where the key of the root of a CA may be. */
+  /** The path of a CA's root key, which may not exist. */
   readonly rootKeyFile: (ca: string) => string | undefined;
   readonly answer: Answerer;
   readonly nowMs: () => number;
 }
 
 /**
- * Of each second so much may go into signatures, whatever the key of the CA makes them cost: into those
- * that are kept for everybody, and into those for one request, which cannot take the time of the others.
+ * The signing time allowed per second, whatever the key type. Cacheable (`kept`) and single-use
+ * (`once`) responses have separate budgets, so that the latter cannot starve the former.
  */
 const SIGNING_MS = { kept: 125, once: 125 } as const;
-/** On a busy machine a signature waits longer than it works: no more than this of its time counts. */
+/** The most that one signature is charged: on a busy machine, its time is mostly waiting. */
 const MAX_SIGNING_MS = 12;
 const LOOKUPS_UNDER_WAY = 256;
-/** In one request. Programs that check a chain ask for one at a time; `openssl ocsp` takes several. */
+/** Per request. Chain validators ask for one at a time; `openssl ocsp` can send several. */
 const MAX_CERTIFICATES = 16;
 const KEPT_BYTES = 16_777_216;
-/** An answer that knows nothing: the certificate may be issued in a moment. */
+/** The lifetime of an `unknown` response. Short, as the certificate may be issued any moment. */
 const UNKNOWN_MS = 60_000;
 
-/** Who answers for a certificate: the CA that has issued it, or the root, for that of a CA. */
+/** The issuer that answers for a certificate: its CA, or the root for a CA certificate. */
 type Speaker = CertificateAuthority | RootAuthority;
 
 export class OcspResponses {
   readonly #options: OcspOptions;
-  /** Oldest first. */
+  /** The response cache, oldest first. */
   readonly #kept = new Map<string, OcspAnswer>();
   #bytes = 0;
   #lookups = 0;
@@ -81,10 +81,10 @@ export class OcspResponses {
     const reading = readOcspRequest(request);
     if (!reading.ok) return 'malformedRequest';
     const { certIds, nonce, isUnderstood } = reading.value;
-    // RFC 5019 §2.2.3 has this word for all that is well formed and cannot be answered here.
+    // RFC 5019 §2.2.3: `unauthorized` covers any well-formed request that we cannot answer.
     if (!isUnderstood || certIds.length > MAX_CERTIFICATES) return 'unauthorized';
     const ca = this.#caOf(certIds[0]!);
-    // One signature cannot speak for two CAs.
+    // One signature cannot cover two CAs.
     if (ca === undefined || certIds.some((id) => this.#caOf(id) !== ca)) return 'unauthorized';
     if (this.#lookups + certIds.length > LOOKUPS_UNDER_WAY) return 'tryLater';
     this.#lookups += certIds.length;
@@ -112,7 +112,7 @@ export class OcspResponses {
     const validityMs = Math.min(this.#options.validityMs(ca.id), MAX_ANSWER_MS);
     const stepMs = validityMs / 2;
     const step = { startMs: Math.floor(nowMs / stepMs) * stepMs, validityMs };
-    // Whoever signs has a certificate that begins no earlier, and answers with the time of its signature.
+    // thisUpdate doubles as the signing time, so it must not precede the signer's certificate.
     const { notBeforeMs } = certificateOf(ca);
     const responses = certIds.map(({ der }, index): SingleResponse => {
       const { thisUpdateMs, ...rest } = stated(standings[index]!, step, nowMs);
@@ -123,7 +123,7 @@ export class OcspResponses {
     const key = fresh && keyOf(ca, fresh);
     const kept = key === undefined ? undefined : this.#kept.get(key);
     if (nonce === undefined && kept !== undefined) return kept;
-    // Who floods gets what is there, without the nonce (RFC 9654 §2.1 lets a responder leave it out).
+    // Over budget, serve the cached response without the nonce (RFC 9654 §2.1 allows that).
     const share = nonce === undefined && fresh !== undefined ? 'kept' : 'once';
     if (!this.#maySign(share, nowMs)) return kept ?? 'tryLater';
     const startedMs = performance.now();
@@ -159,7 +159,7 @@ export class OcspResponses {
       const found = [first, ...first.heirs].find((ca) => isNamed(ca, id));
       if (found !== undefined) return found;
     }
-    // Several CAs may be below one root.
+    // Several CAs may share a root.
     for (const ca of all) {
       const root = this.#rootOf(ca);
       if (root?.standings.has(id.serial) && isNamed(root, id)) return root;
@@ -206,7 +206,7 @@ export class OcspResponses {
   }
 }
 
-/** The times of an answer change with the status, and twice in the life of an answer. */
+/** A response's times change when the status does, and twice per validity period. */
 function stated(
   standing: Standing | 'unknown',
   { startMs, validityMs }: { readonly startMs: number; readonly validityMs: number },
@@ -217,13 +217,13 @@ function stated(
     return { status: 'unknown', thisUpdateMs, nextUpdateMs };
   }
   const { status, sinceMs } = standing;
-  // A certificate can have yet to begin (RFC 8555 §7.4); an answer about it is valid now.
+  // The certificate may not be valid yet (RFC 8555 §7.4), but the response must be.
   const isSoon = sinceMs - CLOCK_GRACE_MS > nowMs;
   const thisUpdateMs = (isSoon ? startMs : Math.max(startMs, sinceMs)) - CLOCK_GRACE_MS;
   return { status, thisUpdateMs, nextUpdateMs: startMs + validityMs };
 }
 
-/** Everything that the signed bytes follow from. */
+/** The cache key: everything that determines the signed bytes. */
 function keyOf(ca: Speaker, response: SingleResponse): string {
   const { certId, status, thisUpdateMs, nextUpdateMs } = response;
   const shown = typeof status === 'string' ? status : `${status.atMs} ${status.reason}`;
@@ -231,7 +231,7 @@ function keyOf(ca: Speaker, response: SingleResponse): string {
   return [spkiHash, toHex(certId), shown, thisUpdateMs, nextUpdateMs].join(' ');
 }
 
-/** What the core says of a certificate. */
+/** Parses the core's response to a status lookup. */
 function standingIn(response: WebResponse | undefined): Standing | 'unknown' | 'tryLater' {
   if (response?.status === 404) return 'unknown';
   if (response?.status !== 200) return 'tryLater';

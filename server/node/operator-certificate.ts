@@ -1,6 +1,6 @@
-// The client certificate that the CA issues to the first administrator, if the configuration wants one.
-// Invariant: it is good for clients only, and the CA knows it like every other certificate, so it can
-// be revoked.
+// Issues the first administrator's client certificate, if the configuration asks for one.
+// Invariant: it is valid only for client authentication, and it is recorded like any other
+// certificate, so it can be revoked.
 
 import { hash, randomBytes } from 'node:crypto';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
@@ -24,7 +24,7 @@ import { type OwnCertificate, requireApproval, type TlsIdentity } from './own-ce
 const LIFETIME_MS = 365 * DAY_MS;
 
 export interface OperatorIdentity extends TlsIdentity {
-  /** SHA-256 of the certificate, base64url, as the record of its operator has it. */
+  /** SHA-256 of the certificate in base64url, as stored in the operator's record. */
   readonly fingerprint: string;
   readonly own: OwnCertificate;
 }

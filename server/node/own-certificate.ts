@@ -20,13 +20,13 @@ import { makeCsr } from '../x509/make-csr.ts';
 
 const LIFETIME_MS = 30 * DAY_MS;
 
-/** PEM: a certificate with those above it, and its key. */
+/** A certificate chain and its key, in PEM. */
 export interface TlsIdentity {
   readonly cert: string;
   readonly key: string;
 }
 
-/** What is to be written down of it. */
+/** The data to store about such a certificate. */
 export type OwnCertificate = Omit<OwnCertificateCommand, 'kind'>;
 
 /** Throws with a reason for the operator. */

@@ -1,4 +1,4 @@
-// From configuration and opened CAs to what the core goes by. Invariant: a pure function, so a
+// Derives the core's policy from the configuration and the opened CAs. Invariant: it is pure, so a
 // reload gives the same policy as a restart. Never here: defaults (io/config), files.
 
 import { issuingFirst, issuingOf } from '../../core/ca/rollover.ts';
@@ -18,7 +18,7 @@ import { rulesOf } from './rules.ts';
 /** The opened CAs by id. */
 export type Authorities = ReadonlyMap<string, OpenedCa>;
 
-/** A configured CA, or an heir of one. */
+/** Looks up a configured CA, or one of its successors, by ID. */
 export function authorityOf(
   authorities: Authorities,
   id: string,
@@ -38,7 +38,7 @@ export function issuingFrom(
   };
 }
 
-/** The policy a configuration amounts to at a moment; the CA that issues comes first. */
+/** The policy at time `nowMs`. The issuing CA comes first. */
 export function policyOf(
   config: Config,
   authorities: Authorities,
@@ -80,7 +80,7 @@ export function policyOf(
   };
 }
 
-/** Without domains no address is certified. */
+/** Email certificates are disabled unless domains are configured. */
 function mailPolicy({ emailChallenge }: Config): Pick<Policy, 'mail'> {
   const { domains, fromAddress, mailsPerMailbox, mailsPerAccount } = emailChallenge;
   if (domains.length === 0 || fromAddress === undefined) return {};
@@ -100,14 +100,14 @@ function caPolicies(
   });
   const logCa = authorities.get(LOG_CA);
   const own = config.ca.find(({ isDefault }) => isDefault)!;
-  // Whoever can check such a certificate has its trust anchor, so nothing follows it.
+  // A client that can verify these certificates has the trust anchor, so no chain is sent.
   if (logCa !== undefined && config.mtc.enabled) {
     all.push({ ...caPolicy({ ...own, id: LOG_CA }, logCa, logCa), fullChainPem: '' });
   }
   return all as [CaPolicy, ...CaPolicy[]];
 }
 
-/** Certificates that a log proves are a profile, which no configuration can have. */
+/** Adds the built-in profile for Merkle Tree certificates, which cannot be configured. */
 function withLogProfile(
   { ca }: Config,
   profiles: ReadonlyMap<string, Profile>,

@@ -1,6 +1,6 @@
-// From the profiles of the configuration to what clients are offered. Invariant: what is offered can
-// be issued: a profile with a purpose that the certificate of its CA does not allow is left out, and
-// the log says so. Never here: the words of the configuration (io/config), who may choose one.
+// Converts the configured profiles into those offered to clients. Invariant: every offered profile
+// can be issued; one with an EKU that its CA certificate does not allow is left out, with a
+// warning. Never here: config syntax (io/config), who may use a profile.
 
 import type { CertificateTerms, DottedOid, LeafKeyUsage } from '../../core/contract/issuance.ts';
 import type { Profile } from '../../core/contract/profile.ts';
@@ -27,12 +27,12 @@ const PURPOSES: { readonly [name: string]: DottedOid } = {
   time_stamping: '1.3.6.1.5.5.7.3.8',
 };
 
-/** The CA that issues for a configured one; undefined for one that is not open. */
+/** Looks up the issuing CA by a configured ID; undefined if that CA is not open. */
 export type Issuing = (ca: string) => CertificateAuthority | undefined;
 
 interface Reading {
   readonly name: string;
-  /** Or why clients cannot have it, and what helps. */
+  /** The profile, or why it is unavailable and how to fix that. */
   readonly result: Profile | { readonly reason: string; readonly fix: string };
 }
 
@@ -45,7 +45,7 @@ export function profilesOf(config: Config, issuing: Issuing): ReadonlyMap<string
   );
 }
 
-/** Says which profiles are not offered, and why. */
+/** Logs which profiles are not offered, and why. */
 export function warnOfProfiles(config: Config, issuing: Issuing, log: Log): void {
   for (const { name: profile, result } of readings(config, issuing)) {
     if ('reason' in result) log.warn('ca', 'profile is unavailable', { profile, ...result });

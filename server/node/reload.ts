@@ -1,6 +1,5 @@
-// What of a changed configuration can be put in force while the server runs (SIGHUP), and what has
-// to wait for a restart. Invariant: every changed key is one or the other; none is dropped in
-// silence.
+// Splits configuration changes into those that a reload (SIGHUP) applies and those that need a
+// restart. Invariant: every changed key is one or the other; none is silently dropped.
 
 import type { Config, GossipConfig } from '../../io/config/index.ts';
 
@@ -28,7 +27,7 @@ export const LIVE_SERVER = [
   'trustedProxies',
 ] as const;
 
-/** The same of `admin`: who asks next is held to them. */
+/** The same for `admin`. They apply from the next request. */
 export const LIVE_ADMIN = [
   'bootstrapOperatorName',
   'sessionTtlSecs',
@@ -38,11 +37,11 @@ export const LIVE_ADMIN = [
 ] as const;
 
 export interface ReloadChanges {
-  /** The configuration to go by: what can change, changed; the rest as it was. */
+  /** The new active configuration, with only the reloadable changes applied. */
   readonly next: Config;
-  /** Keys that change with it. */
+  /** The keys whose changes were applied. */
   readonly changed: readonly string[];
-  /** Changed keys that need a restart, as the file has them: `section.key`. */
+  /** Changed keys that need a restart, named as in the file: `section.key`. */
   readonly needRestart: readonly string[];
 }
 
@@ -62,7 +61,7 @@ export function reloadChanges(current: Config, loaded: Config): ReloadChanges {
   return { next, changed: differences(current, next), needRestart: differences(next, loaded) };
 }
 
-/** Peers come and go while the node runs; a section does not. */
+/** The peer list can be reloaded, but adding or removing [gossip] needs a restart. */
 function withPeers(
   current: GossipConfig | undefined,
   loaded: GossipConfig | undefined,
@@ -84,7 +83,7 @@ function differences(left: unknown, right: unknown, path: readonly string[] = []
   return text(left) === text(right) ? [] : [path.map(keyOf).join('.')];
 }
 
-/** A list of texts is one value, a list of sections is not. */
+/** A list of strings is a single value; a list of sections is not. */
 function isBranch(value: unknown): value is { readonly [name: string]: unknown } {
   if (Array.isArray(value)) return value.some(isBranch);
   return typeof value === 'object' && value !== null && !(value instanceof Map);
@@ -95,7 +94,7 @@ function text(value: unknown): string {
   return JSON.stringify(value, plain) ?? 'undefined';
 }
 
-/** `listen_addr` of `listenAddr`. */
+/** Converts `listenAddr` to `listen_addr`. */
 function keyOf(field: string): string {
   return field.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }

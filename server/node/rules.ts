@@ -1,5 +1,5 @@
-// From [policy] of the configuration to the rules that the core goes by. Invariant: without a setting
-// there are no rules, and nothing is counted.
+// Converts [policy] into the core's name policy and rate limits. Invariant: if nothing is set,
+// there are no rules and nothing is counted.
 
 import { bytesToIp, mappedIpv4 } from '../../core/contract/ip-address.ts';
 import { parseNetwork } from '../../core/contract/ip-network.ts';
@@ -26,14 +26,14 @@ export function rulesOf({ policy }: Pick<Config, 'policy'>): OrderRules | undefi
 
 function rulesIn({ allowedNames, deniedNames, ordersPerAccount }: AccountPolicyConfig): Rules {
   return {
-    // Whoever allows names allows no addresses by that.
+    // An allowlist of DNS names also forbids all IP addresses, and vice versa.
     ...(allowedNames.length > 0 && { permitted: { dns: [], ip: [], ...subtreesOf(allowedNames) } }),
     excluded: subtreesOf(deniedNames),
     ...(ordersPerAccount !== undefined && { ordersPerHour: ordersPerAccount }),
   };
 }
 
-/** `*.example.com` is what is below it; in certificates that begins with the dot. */
+/** `*.example.com` means its subdomains, which name constraints write as `.example.com`. */
 function subtreesOf(names: readonly string[]): Subtrees {
   const networks = names.filter((name) => parseNetwork(name) !== undefined);
   const bases = names.filter((name) => !networks.includes(name));

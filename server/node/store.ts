@@ -1,5 +1,5 @@
-// Opening the database a URL names. Invariant: the one place that knows which adapters there are, and
-// those of servers are loaded when one is named: they are larger than all that most starts need.
+// Opens the database that a URL names. Invariant: only this file knows the adapters. Those for
+// database servers are loaded on demand, since they are larger than the rest of a typical startup.
 
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -17,27 +17,27 @@ import { readSqlite } from '../../io/store/sql/sqlite-reader.ts';
 import { type Store, StoreError } from '../../io/store/store.ts';
 
 const RETRY_MS = 2_000;
-/** An opening that takes longer waits for somebody. */
+/** If opening takes longer, it is probably waiting for another process. */
 const SILENT_MS = 3_000;
-/** What stands still is said again after this long. */
+/** How often a continuing wait is logged again. */
 const REMIND_MS = 60_000;
 
-/** What operators call it; without a password. */
+/** The database's name for messages, without any password. */
 export function databaseName({ url }: DatabaseConfig): string {
   const target = parseDatabaseUrl(url);
   if (target?.kind === 'sqlite') return target.path;
   return target === undefined || target.kind === 'memory' ? 'in memory' : labelOf(target);
 }
 
-/** The same with the whole path, for commands: they may be typed in another folder. */
+/** The same with an absolute path, for commands, which may run in another directory. */
 export function databasePlace(config: DatabaseConfig): string {
   const name = databaseName(config);
   return parseDatabaseUrl(config.url)?.kind === 'sqlite' ? resolve(name) : name;
 }
 
 /**
- * Opens the database of a node that starts, which may be before its server does: waits until that is
- * there, and for as long as a host that died may keep the lock, and says so.
+ * Opens the database at startup. Waits, and logs that it does, until the database server is up, and
+ * for as long as a crashed host may still hold the lock.
  */
 export async function awaitStore(config: DatabaseConfig, log: Log): Promise<Store> {
   const beganMs = performance.now();
@@ -67,7 +67,7 @@ export function logSqliteDriver({ sqlite }: Store, log: Log): void {
   });
 }
 
-/** A second start in one folder waits for the first, and shall not look dead. */
+/** Logs a slow open: a second start in one directory waits for the first, and would look hung. */
 async function openAloud(config: DatabaseConfig, log: Log): Promise<Store> {
   const slow = setTimeout(() => {
     const reason = 'another process may have it open, or a schema migration is running';
@@ -80,7 +80,7 @@ async function openAloud(config: DatabaseConfig, log: Log): Promise<Store> {
   }
 }
 
-/** With a part of a backup a node would go on as if the rest had never been. */
+/** Rejects a partly restored database, which the node would otherwise treat as complete. */
 async function whole(store: Store, config: DatabaseConfig): Promise<Store> {
   try {
     if (!(await store.meta()).has(UNFINISHED)) return store;
@@ -89,7 +89,7 @@ async function whole(store: Store, config: DatabaseConfig): Promise<Store> {
       `${name} is incomplete because akamu restore was interrupted; run it again`,
     );
   } catch (error) {
-    // Its thread would keep a process alive that has given up.
+    // Its thread would keep the process alive after a failed start.
     await store.close().catch(() => {});
     throw error;
   }
@@ -102,7 +102,7 @@ function mayPass({ url }: DatabaseConfig, error: unknown, waitedMs: number): boo
   return isLocked && isServer && waitedMs < SILENCE_SECS * 1000;
 }
 
-/** A connection that reads what a database on a server holds at this moment, whoever writes to it. */
+/** Opens a consistent snapshot of a database server, unaffected by concurrent writes. */
 export async function openSnapshot(config: DatabaseConfig): Promise<Session> {
   const target = databaseTarget(config);
   if (target?.kind !== 'postgres' && target?.kind !== 'mariadb') {
@@ -117,7 +117,7 @@ export async function openSnapshot(config: DatabaseConfig): Promise<Session> {
   return session;
 }
 
-/** Reads what operators ask for, beside the node. Its questions reject with a `StoreError`. */
+/** Opens a separate connection for operators' searches. Queries reject with a `StoreError`. */
 export function openReader(config: DatabaseConfig): Reader {
   const target = databaseTarget(config);
   return new ReaderOnDemand(async () => {
@@ -134,7 +134,7 @@ export function openReader(config: DatabaseConfig): Reader {
   });
 }
 
-/** Whoever asks next hears that the connection is lost. */
+/** A lost connection is reported by the next query. */
 function ignore(): void {}
 
 function connectionOf(session: Session): Connection {

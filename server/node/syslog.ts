@@ -1,9 +1,8 @@
-// Hands lines to syslog: messages of RFC 5424 over TLS (RFC 5425), over TCP in the same frames (RFC 6587
-// §3.4.1) or over UDP (RFC 5426); on the host itself through `logger`, as Node.js has no datagrams for
-// Unix sockets.
-// Invariant: nobody waits for it and memory stays bounded. Who receives says nothing back, so after a
-// break or a crash the lines of the last minute go out again. Never here: what the lines say, what becomes
-// of those that it has no room for (audit-feed.ts).
+// Sends audit lines to syslog as RFC 5424 messages: over TLS (RFC 5425), TCP with the same framing
+// (RFC 6587 §3.4.1), or UDP (RFC 5426). Local syslog goes through `logger`, because Node.js has no
+// Unix datagram sockets. Invariant: it never blocks callers, and memory stays bounded. Syslog has
+// no acknowledgments, so the last minute's lines are resent after a disconnect or crash. Never
+// here: the content of lines, or retrying those that it has no room for (audit-feed.ts).
 
 import { spawn } from 'node:child_process';
 import { createSocket, type Socket } from 'node:dgram';
@@ -22,12 +21,12 @@ import type { AuditSink, PlacedLine } from './audit-feed.ts';
 /** RFC 5424 §6.2.1: facility 13, "log audit", and severity 5, "notice". */
 const PRIORITY = 13 * 8 + 5;
 const MAX_WAITING = 10_000;
-/** What was written so lately may not have arrived. */
+/** Lines sent within this time may not have arrived. */
 const AGAIN_MS = 60_000;
 const MAX_AGAIN = 10_000;
-/** Pauses before the next try; the last one repeats. */
+/** Delays between connection attempts. The last one repeats. */
 const RETRY_MS = [1_000, 5_000, 30_000] as const;
-/** A connection that has lasted so long is one: nobody refuses what was sent over UDP at once. */
+/** A connection counts as working after this long, since UDP errors arrive with a delay. */
 const PROVEN_MS = 2_000;
 const CLOSE_MS = 1_000;
 const KEEP_ALIVE_MS = 10_000;
@@ -42,7 +41,7 @@ export class Syslog implements AuditSink {
   readonly #nowMs: () => number;
   #waiting: PlacedLine[] = [];
   #sent: { readonly line: PlacedLine; readonly monoMs: number }[] = [];
-  /** Lines that were sent again after a connection that had lasted. */
+  /** Lines already resent after the loss of a working connection. */
   readonly #repeated = new WeakSet<PlacedLine>();
   #stream: Writable | undefined;
   #openedMonoMs = 0;
@@ -51,7 +50,7 @@ export class Syslog implements AuditSink {
   #tries = 0;
   #pause: NodeJS.Timeout | undefined;
 
-  /** `address`: as the configuration has it, which has been checked; `nowMs`: a monotonic clock. */
+  /** `address`: the validated setting. `nowMs`: a monotonic clock. */
   constructor(address: string, log: Log, nowMs: () => number = () => performance.now()) {
     this.#address = address;
     this.#target = parseSyslogAddress(address)!;
@@ -74,7 +73,7 @@ export class Syslog implements AuditSink {
     return [...this.#lately(), ...this.#waiting];
   }
 
-  /** Gives what waits a moment to go out. */
+  /** Waits briefly for queued lines to go out. */
   async close(): Promise<void> {
     const endMs = performance.now() + CLOSE_MS;
     const isInProgress = (): boolean => this.#waiting.length > 0 && this.#pause === undefined;
@@ -89,7 +88,7 @@ export class Syslog implements AuditSink {
     );
     stream.end();
     const isGood = await Promise.race([closed, sleep(CLOSE_MS, false, { ref: false })]);
-    // Whoever takes leave in peace has got everything.
+    // A clean close means that the receiver got everything.
     if (isGood) this.#sent = [];
     stream.destroy();
   }
@@ -101,7 +100,7 @@ export class Syslog implements AuditSink {
     const stream = this.#stream;
     this.#isWriting = true;
     stream.write(frameOf(this.#target, line), (error) => {
-      // What could not be written still waits, and `close` follows.
+      // After an error the line stays queued, and a `close` event follows.
       if (error || stream !== this.#stream) return;
       this.#isWriting = false;
       this.#waiting.shift();
@@ -127,7 +126,7 @@ export class Syslog implements AuditSink {
     this.#stream = undefined;
     this.#isWriting = false;
     const hasLasted = this.#nowMs() - this.#openedMonoMs >= PROVEN_MS;
-    // Some receivers close what is idle: the same lines would go to them again and again.
+    // Resend only once: some receivers close idle connections, and would get endless repeats.
     const again = this.#lately().filter((line) => !hasLasted || !this.#repeated.has(line));
     if (hasLasted) for (const line of again) this.#repeated.add(line);
     this.#sent = [];
@@ -167,7 +166,7 @@ export function frameOf(
   { way }: SyslogAddress,
   { atMs, text }: Pick<PlacedLine, 'atMs' | 'text'>,
 ): string {
-  // logger writes a header as the syslog of the host wants it.
+  // logger adds the header that the local syslog expects.
   if (way === 'unix') return `${text}\n`;
   const host = hostname().replace(/[^\x21-\x7e]/g, '') || '-';
   const header = `<${PRIORITY}>1 ${new Date(atMs).toISOString()} ${host} ${TAG} ${process.pid} audit -`;
@@ -183,7 +182,7 @@ function openStream(target: SyslogAddress): Writable {
       const to = { host, port };
       const socket = way === 'tcp' ? connect(to) : connectTls({ ...to, ca: trusted() });
       socket.setKeepAlive(true, KEEP_ALIVE_MS);
-      // Nothing comes, but that the other end has closed is seen only by who reads.
+      // No data is expected, but a close by the other end is only noticed when reading.
       return socket.resume().unref();
     }
     case 'udp':
@@ -193,7 +192,7 @@ function openStream(target: SyslogAddress): Writable {
   }
 }
 
-/** What this host trusts; where it has no list, what Node.js was built with. */
+/** The system trust store; undefined (Node.js's bundled roots) if there is none. */
 function trusted(): string | undefined {
   try {
     return systemRoots();
@@ -211,7 +210,7 @@ function datagrams(host: string, port: number): Writable {
         if (error || stream.destroyed) return done(error);
         socket = createSocket(family === 6 ? 'udp6' : 'udp4').unref();
         socket.on('error', (refused) => stream.destroy(refused));
-        // Connected, it hears when nobody listens there.
+        // Only a connected UDP socket reports "connection refused".
         socket.connect(port, address, (...failed: unknown[]) => done(failed[0] as Error | null));
       });
     },

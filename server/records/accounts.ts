@@ -1,5 +1,5 @@
-// Accounts as operators search and see them, over the records of this node's database.
-// Invariant: contacts are what clients have sent, and stay text.
+// Searches and shows ACME accounts for operators, from this node's database. Invariant: contacts
+// are client input, and are only ever treated as text.
 
 import { valueOf } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
@@ -24,7 +24,7 @@ import { lookAt } from './look.ts';
 import type { AccountState } from './states.ts';
 
 export interface AccountSearch {
-  /** A part of a contact, or all of one with `*` for anything. */
+  /** A substring of a contact, or a whole contact with `*` as a wildcard. */
   readonly contact?: string | undefined;
   /** The thumbprint of its key (RFC 7638), base64url. */
   readonly key?: string | undefined;
@@ -38,7 +38,7 @@ export interface AccountItem {
   readonly state: string;
   readonly contact: readonly string[];
   readonly createdMs: number;
-  /** The external account key it was opened with. */
+  /** The ID of the EAB key that it registered with. */
   readonly binding: string | null;
 }
 
@@ -48,7 +48,7 @@ export interface AccountDetails extends AccountItem {
   readonly certificates: number;
 }
 
-/** The newest first. */
+/** Newest first. */
 export function findAccounts(
   reader: Reader,
   search: AccountSearch,
@@ -112,7 +112,7 @@ function withKey(key: string): Sql {
   return { sql, values: [TERMS.thumbprint + key] };
 }
 
-/** As it is stored: that its external account key was another's shows in the answer only. */
+/** Filters by the stored state. Losing its EAB key to another account shows only in the result. */
 function inState(state: string): Sql {
   const sql = `EXISTS (SELECT 1 FROM records r
     WHERE r.kind = 'account' AND r.id = t.id AND r.state = ?)`;
@@ -132,7 +132,7 @@ async function itemsOf(
   const look = lookAt(keys.values(), nowMs);
   const items = [...accounts.values()].flatMap((record) => {
     const createdMs = registerMember(record, 'made', 'createdMs');
-    // What was written of an account that is yet to come is none.
+    // Skip a partial record whose account body has not arrived yet.
     if (typeof createdMs !== 'number') return [];
     const contact = valueOf(record.fields['contact']);
     const item: AccountItem = {

@@ -1,7 +1,6 @@
-// The audit logs of all nodes as one, the newest line first, and page by page for whoever checks the
-// chains himself (core/object/audit-page.ts).
-// Invariant: what is shown is what stands there; a question reads a bounded number of pages.
-// Never here: judging the chains (server/cli/audit.ts does, for the auditor).
+// Searches the merged audit logs of all nodes, newest first, and reads chains page by page for
+// verification (core/object/audit-page.ts). Invariant: lines are returned as stored, and a query
+// reads a bounded number of pages. Never here: verifying the chains (server/cli/audit.ts).
 
 import { LIMITS } from '../../core/contract/limits.ts';
 import type { Record } from '../../core/crdt/record.ts';
@@ -19,11 +18,11 @@ import { recordOf } from '../../io/store/row.ts';
 import { type Page, type Place, placeText, recordsOf } from './find.ts';
 
 export interface AuditSearch {
-  /** Parts of the line, all of which it has to have; case does not matter. */
+  /** Substrings that a line must all contain, ignoring case. */
   readonly words: readonly string[];
   readonly node?: string | undefined;
   readonly sinceMs?: number | undefined;
-  /** Where the page before has ended. */
+  /** Where the previous page of results ended. */
   readonly after?: Place | undefined;
   readonly limit: number;
 }
@@ -36,11 +35,11 @@ export interface AuditLine {
   };
 }
 
-/** Pages of one node that are read together, and all that a question may read. */
+/** Pages per read of one chain, and the maximum per query. */
 const PAGES_AT_ONCE = 8;
 const MAX_PAGES = 400;
 const HEADS_AT_ONCE = 200;
-/** Pages that whoever checks a chain gets at once: some 700 KiB. */
+/** Pages per response when downloading a chain: about 700 KiB. */
 export const CHAIN_PAGES = 100;
 
 interface Head {
@@ -52,13 +51,13 @@ interface Line extends Place {
   readonly text: string;
 }
 
-/** Lines of one node, from the newest to the oldest. */
+/** A cursor over one chain's lines, from newest to oldest. */
 interface Trail {
   readonly node: string;
   page: AuditPage;
-  /** How many of its lines have yet to be looked at. */
+  /** The number of lines of `page` not yet examined. */
   left: number;
-  /** The next of them, once it was read. */
+  /** The next line, once parsed. */
   next?: Line | undefined;
   readonly ahead: AuditPage[];
 }
@@ -91,7 +90,7 @@ export async function findAudit(reader: Reader, search: AuditSearch): Promise<Pa
     trail.next = undefined;
     if (place !== undefined && !isBeyond(place, atMs, id)) continue;
     last = placeText({ atMs, id });
-    // Older versions have written down only the code of a reason.
+    // Older versions stored only the numeric reason code.
     const [, code] = /"reason":(\d+)\b/.exec(text) ?? [];
     const lower = `${text} ${reasonName(Number(code)) ?? ''}`.toLowerCase();
     if (!wanted.every((word) => lower.includes(word))) continue;
@@ -100,7 +99,7 @@ export async function findAudit(reader: Reader, search: AuditSearch): Promise<Pa
   }
 }
 
-/** Full pages and the one that is being written, from page `from` on; old ones may be gone. */
+/** A batch of a chain's pages from `from` up to the open page. Old pages may be gone. */
 export async function auditChain(
   reader: Reader,
   node: string,
@@ -124,7 +123,7 @@ export async function auditChain(
   return stop < end ? { pages: full, next: stop } : { pages: [...full, head.page], next: null };
 }
 
-/** Of each node the page that is being written, by node. */
+/** The open (last) page of each chain, sorted by node. */
 export async function headsOf(reader: Reader, node?: string): Promise<readonly Head[]> {
   const [from, to] = node === undefined ? ['head/', 'head0'] : [headId(node), `${headId(node)} `];
   const heads: Head[] = [];
@@ -138,13 +137,13 @@ export async function headsOf(reader: Reader, node?: string): Promise<readonly H
       const record = recordOf(`${kind}`, `${id}`, `${origin}`, Number(seq), `${fields}`);
       heads.push({ node: record.id.slice('head/'.length), page: auditPageIn(record) });
     }
-    // Nothing sorts between an id and the same with a space.
+    // The ID plus a space is the smallest key after it.
     next = rows.length < HEADS_AT_ONCE ? undefined : `${rows.at(-1)?.[1]} `;
   }
   return heads;
 }
 
-/** The newest of all lines that have yet to be looked at. */
+/** The newest line not yet examined, across all chains. */
 function newestOf(
   trails: readonly Trail[],
 ): { readonly trail: Trail; readonly line: Line } | undefined {
@@ -160,12 +159,12 @@ function newestOf(
   return newest;
 }
 
-/** Whether a line comes after the place where a page has ended: it is older. */
+/** Whether a line is past the cursor, that is, older. */
 function isBeyond(place: Place, atMs: number, id: string): boolean {
   return atMs < place.atMs || (atMs === place.atMs && id < place.id);
 }
 
-/** The last page that begins no later: found by halves, since lines are in the order of time. */
+/** The last page that starts at or before `atMs`. Binary search, as lines are in time order. */
 async function pageOfMoment(reader: Reader, head: Head, atMs: number): Promise<AuditPage> {
   const { node, page: end } = head;
   const isEarly = ({ lines: [text = '{}'] }: AuditPage): boolean => {
@@ -186,7 +185,7 @@ async function pageOfMoment(reader: Reader, head: Head, atMs: number): Promise<A
   return found;
 }
 
-/** Goes on with the page before; how many pages were read for it. */
+/** Moves to the previous page. Returns how many pages it had to read. */
 async function goBack(reader: Reader, trail: Trail): Promise<number> {
   let read = 0;
   if (trail.ahead.length === 0 && trail.page.page > 0) {
@@ -200,7 +199,7 @@ async function goBack(reader: Reader, trail: Trail): Promise<number> {
     read = found.size;
     for (const [index, number] of numbers.entries()) {
       const page = pageIn(found.get(ids[index]!));
-      // A newer one has taken its place: the log begins after it.
+      // Overwritten by a newer page, so the retained log starts after it.
       if (page?.page !== number) break;
       trail.ahead.push(page);
     }

@@ -40,7 +40,7 @@ export interface CaDetails {
   /** The common name of the certificate that signs; the id if it has none. */
   readonly name: string;
   readonly isDefault: boolean;
-  /** Of Akamu on the node that answered. */
+  /** The Akamu version of the node that answered. */
   readonly version: string;
   readonly directoryUrl: string;
   /** The profiles that select this CA. */

@@ -1,5 +1,5 @@
-// External account keys as operators see them: who may open accounts, and who has.
-// Invariant: no secret is read out of a record.
+// Lists EAB keys for operators, with the accounts that used them. Invariant: secrets are never read
+// from the records.
 
 import type { Record } from '../../core/crdt/record.ts';
 import { agreedFingerprint, entriesOf, REMOVED } from '../../core/object/eab-listing.ts';
@@ -11,9 +11,9 @@ import { type Page, patternOf } from './find.ts';
 export const BINDING_STATES = ['free', 'used', 'shared', 'disabled', 'revoked'] as const;
 
 export interface BindingSearch {
-  /** A part of the key identifier, or all of it with `*` for anything. */
+  /** A substring of the key ID, or a whole key ID with `*` as a wildcard. */
   readonly kid?: string | undefined;
-  /** The key identifier with which the last page ended. */
+  /** The last key ID of the previous page. */
   readonly after?: string | undefined;
   readonly limit: number;
 }
@@ -22,12 +22,12 @@ export interface BindingItem {
   readonly kid: string;
   /** `shared`: for any number of accounts. `disabled`: the nodes' config files do not agree on it. */
   readonly state: (typeof BINDING_STATES)[number];
-  /** The account that was opened with it, where it is for one. */
+  /** The account that registered with this single-use key. */
   readonly account: string | null;
   readonly createdMs: number | null;
 }
 
-/** `shared`: keys of the configuration that are for any number of accounts. */
+/** `shared`: the keys in the config file that any number of accounts may use. */
 export async function findBindings(
   reader: Reader,
   { kid, after, limit }: BindingSearch,

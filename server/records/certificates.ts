@@ -1,6 +1,6 @@
-// Certificates as operators search and see them, over the records of this node's database.
-// Invariant: nothing is changed. With `cas`, no part of a result depends on certificates of other CAs.
-// Never here: HTTP, what is asked of the core, what counts as renewed (renewals.ts).
+// Searches and shows certificates for operators, from this node's database. Invariant: it is
+// read-only. With `cas`, no part of a result depends on certificates of other CAs. Never here:
+// HTTP, core commands, what counts as renewed (renewals.ts).
 
 import { revocationReason } from '../../core/acme/compromise.ts';
 import { isWithin } from '../../core/contract/role.ts';
@@ -26,9 +26,9 @@ import { type Hit, hitsOf, Renewals } from './renewals.ts';
 import type { CertificateSource, CertificateState } from './states.ts';
 
 export interface CertificateSearch {
-  /** A part of a name, or all of one with `*` for anything. */
+  /** A substring of a SAN, or a whole SAN with `*` as a wildcard. */
   readonly name?: string | undefined;
-  /** The beginning of a serial number, hexadecimal. */
+  /** A serial number prefix, in hex. */
   readonly serial?: string | undefined;
   readonly account?: string | undefined;
   /** The SHA-256 of the public key (SPKI), base64url. */
@@ -45,7 +45,7 @@ export interface CertificateSearch {
   readonly endsBeforeMs?: number | undefined;
   /** Only those with a name that was not renewed. */
   readonly notRenewed?: boolean | undefined;
-  /** Those that end first stand first; without, those that end last. */
+  /** Sort by earliest expiry first. The default is latest first. */
   readonly soonest?: boolean | undefined;
   readonly after?: Place | undefined;
   readonly limit: number;
@@ -73,7 +73,7 @@ export interface CertificateItem {
 
 export interface CertificateDetails extends CertificateItem {
   readonly order: string;
-  /** Missing where the client chose none. */
+  /** Absent if the client requested no profile. */
   readonly profile?: string;
   readonly key: string;
   readonly pem: string;
@@ -81,7 +81,7 @@ export interface CertificateDetails extends CertificateItem {
   readonly x509: CertificateSummary | null;
 }
 
-/** What has the form of a serial number, as programs print it; undefined for anything else. */
+/** Normalizes a serial number as tools print it; undefined if the text is not one. */
 export function serialIn(text: string): string | undefined {
   const digits = text.replace(/[:\s]/g, '').toLowerCase();
   return /^[0-9a-f]{12,40}$/.test(digits) ? digits : undefined;
@@ -156,14 +156,14 @@ export async function findPlaces(
   return [...places.values()];
 }
 
-/** What no term of the database tells. */
+/** Applies the filters that the search index cannot answer. */
 export function isMeant(
   record: Record,
   { ca, issuedAfterMs, issuedBeforeMs }: CertificateSearch,
 ): boolean {
   const issuedMs = issuedMsOf(record);
   const { ca: own } = certificateSpec(record);
-  // One of the keys of a CA can be meant, too.
+  // `ca` may also name one specific key of a CA.
   if (ca !== undefined && own !== ca && !isWithin([ca], own)) return false;
   return issuedMs >= (issuedAfterMs ?? 0) && issuedMs < (issuedBeforeMs ?? Infinity);
 }
@@ -195,7 +195,7 @@ export function filtersOf(search: CertificateSearch, nowMs: number): readonly Sq
   return [...sourceOf(search), ...conditionsOf(search, nowMs)];
 }
 
-/** Where a search begins, and what else has to hold: at the terms that are the fewest. */
+/** The conditions on index terms, starting from the most selective one. */
 function sourceOf(search: CertificateSearch): readonly Sql[] {
   const { name, account, key, state, source, notRenewed } = search;
   const exact = [
@@ -216,7 +216,7 @@ function conditionsOf(search: CertificateSearch, nowMs: number): readonly Sql[] 
   const { serial, state, endsAfterMs, endsBeforeMs, notRenewed } = search;
   const found: Sql[] = [];
   const add = (sql: string, ...values: Sql['values']): void => void found.push({ sql, values });
-  // Nothing but hexadecimal digits sorts between.
+  // `g` sorts after every hex digit, so this range is a prefix match.
   if (serial !== undefined) add('t.id >= ? AND t.id < ?', serial, `${serial}g`);
   if (state === 'valid') add(`t.at_ms > ? AND NOT EXISTS (${REVOKED})`, nowMs);
   if (state === 'expired') add(`t.at_ms <= ? AND NOT EXISTS (${REVOKED})`, nowMs);
@@ -227,7 +227,7 @@ function conditionsOf(search: CertificateSearch, nowMs: number): readonly Sql[] 
   return found;
 }
 
-/** Another term of the same certificate. */
+/** A subquery for another term of the same certificate. */
 function sameWith(term: string): string {
   return `SELECT 1 FROM search_terms same
     WHERE same.term = ${term} AND same.at_ms = t.at_ms AND same.id = t.id`;
@@ -235,7 +235,7 @@ function sameWith(term: string): string {
 
 const REVOKED = sameWith(`'${TERMS.revoked}'`);
 
-/** The serial numbers of those that have names, all of which were renewed. */
+/** The serial numbers of the certificates that have names, all of which were renewed. */
 async function renewedAmong(
   reader: Reader,
   records: readonly Record[],

@@ -1,20 +1,19 @@
-// What all searches share: pages that go on where the last one ended, patterns, and records by the ids
-// that a search has found.
-// Invariant: every value is a parameter, because readers keep each statement that they have prepared.
+// Shared by all searches: cursor pagination, patterns, and loading the records that a search found.
+// Invariant: every value is a bound parameter, because readers cache each prepared statement.
 
 import type { Record } from '../../core/crdt/record.ts';
 import { foldTerm } from '../../core/object/search-terms.ts';
 import type { Reader, Rows } from '../../io/store/reader.ts';
 import { type Cell, recordOf } from '../../io/store/row.ts';
 
-/** May be shorter than was asked for while there is more: `next` says so. */
+/** A page can be shorter than requested even if more follow; check `next`. */
 export interface Page<T> {
   readonly items: readonly T[];
-  /** Where the next page begins; null: there is none. */
+  /** The cursor for the next page; null on the last page. */
   readonly next: string | null;
 }
 
-/** Where a page ends: the time by which it is sorted, then the id. */
+/** A position in the sort order: the time, then the ID. */
 export interface Place {
   readonly atMs: number;
   readonly id: string;
@@ -52,15 +51,15 @@ export function placeText({ atMs, id }: Place): string {
   return `${atMs}.${id}`;
 }
 
-/** Undefined when it is not what `next` of a page was. */
+/** Parses a page's `next` cursor; undefined if it is malformed. */
 export function readPlace(text: string): Place | undefined {
   const [, atMs, id] = /^(\d{1,16})\.([\x21-\x7e]{1,512})$/.exec(text) ?? [];
   return id === undefined ? undefined : { atMs: Number(atMs), id };
 }
 
 /**
- * The pattern of SQL for what a person types: a part of a text, or all of it where a `*` stands for
- * anything. `*.example.com` finds the wildcard and all names below.
+ * Converts a search string to a LIKE pattern: a substring match, or a whole match if it contains
+ * the wildcard `*`. `*.example.com` finds the wildcard name and all subdomains.
  */
 export function patternOf(field: string, text: string): string {
   const escaped = foldTerm(field, text).replace(/[!%_]/g, (sign) => `!${sign}`);
@@ -82,7 +81,7 @@ export function isLike(term: string, field: string, text: string): boolean {
   return term.slice(at).endsWith(last);
 }
 
-/** The terms of a field that a text finds: a range of the table, and a small one where it says how they begin. */
+/** Matches a field's terms against a search string. A fixed prefix narrows the index range. */
 export function termsLike(field: string, text: string): Sql {
   const pattern = `${field}${patternOf(field, text)}`;
   const start = text.includes('*') ? foldTerm(field, text).split('*', 1)[0]! : '';
@@ -92,16 +91,16 @@ export function termsLike(field: string, text: string): Sql {
   };
 }
 
-/** The least text that sorts after all that begin so, in UTF-8. */
+/** The smallest string that sorts after all strings with this prefix, in UTF-8 order. */
 function beyondText(start: string): string {
   const characters = [...start];
   const last = characters.pop()!.codePointAt(0)!;
-  // Half characters stand between; nothing is called so.
+  // Skip the surrogate range, which no term contains.
   const next = last >= 0xd7ff && last < 0xe000 ? 0xe000 : last + 1;
   return next > 0x10ffff ? `${start}\u{10ffff}` : characters.join('') + String.fromCodePoint(next);
 }
 
-/** What comes after a place, in the order of `direction`. */
+/** The condition for rows past a cursor, in the order of `direction`. */
 export function beyond(place: Place | undefined, direction: 'ASC' | 'DESC'): Sql {
   if (place === undefined) return { sql: 'TRUE', values: [] };
   const sign = direction === 'ASC' ? '>' : '<';
@@ -139,7 +138,7 @@ export function pageOf<T>(
   };
 }
 
-/** The records of one kind with these ids, by id; what is gone is missing. */
+/** Loads records of one kind by ID. Missing ones are left out. */
 export async function recordsOf(
   reader: Reader,
   kind: string,
@@ -167,7 +166,7 @@ export function groupBy<T>(values: Iterable<T>, keyOf: (value: T) => string): Ma
   return groups;
 }
 
-/** Parts of equal length, filled up with what nothing is called. */
+/** Splits a list into chunks of equal length, padded with empty strings, which match nothing. */
 export function partsOf(texts: readonly string[]): readonly (readonly string[])[] {
   const parts: string[][] = [];
   const size = texts.length > MAX_ITEMS ? LONG_LIST : SHORT_LIST;

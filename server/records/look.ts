@@ -1,5 +1,5 @@
-// Records that were read from a database, as the core looks at them to find out what they amount to.
-// Invariant: nothing more is read: what was not handed in does not exist.
+// Wraps records read from the database as a `Look`, so that core functions can derive their status.
+// Invariant: it reads nothing else; a record that was not passed in does not exist.
 
 import type { Record } from '../../core/crdt/record.ts';
 import type { Look } from '../../core/object/records.ts';

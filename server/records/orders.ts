@@ -1,6 +1,5 @@
-// Orders as operators search and see them: what clients wanted in the last days, and why they did not
-// get it. Expired orders are removed a day later.
-// Invariant: the status is what a client would be told.
+// Searches and shows recent orders for operators, with the reasons why they failed. Expired orders
+// are removed a day later. Invariant: the status is the one that an ACME client would see.
 
 import { valueOf } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
@@ -31,7 +30,7 @@ import { type Failure, failureIn } from './problems.ts';
 import type { OrderState } from './states.ts';
 
 export interface OrderSearch {
-  /** A part of its names, or all of them with `*` for anything. */
+  /** A substring of an identifier, or a whole identifier with `*` as a wildcard. */
   readonly name?: string | undefined;
   readonly account?: string | undefined;
   readonly state?: OrderState | undefined;
@@ -46,7 +45,7 @@ export interface OrderItem {
   readonly account: string;
   readonly createdMs: number;
   readonly expiresMs: number;
-  /** Missing where the client chose none. */
+  /** Absent if the client requested no profile. */
   readonly profile?: string;
   /** The serial number of its certificate. */
   readonly certificate: string | null;
@@ -71,7 +70,7 @@ export interface AuthorizationItem {
  */
 const MAX_EXAMINED = 1_000;
 
-/** The newest come first. An order expires with the proofs that it uses, so that tells nothing of it. */
+/** Newest first, by creation time: expiry depends on the authorizations that an order reuses. */
 export async function findOrders(
   reader: Reader,
   search: OrderSearch,
@@ -127,7 +126,7 @@ function mayBe(state: OrderState, nowMs: number): Sql {
   return { sql, values: [nowMs] };
 }
 
-/** All names of an order stand in one column, with commas between them. */
+/** An order's names are stored in one column, separated by commas. */
 function withName(pattern: string): Sql {
   const patterns = [pattern, `${pattern},%`, `%,${pattern}`, `%,${pattern},%`];
   return { sql: patterns.map(() => `t.name LIKE ? ESCAPE '!'`).join(' OR '), values: patterns };

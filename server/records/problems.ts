@@ -1,5 +1,5 @@
-// Why orders and validations fail, in words for operators who have not read RFC 8555.
-// Invariant: every type of problem has its words.
+// Describes ACME problem types in plain words, for operators who have not read RFC 8555. Invariant:
+// every problem type has a description.
 
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import type { ProblemType } from '../../core/web/problem.ts';
@@ -42,7 +42,7 @@ const WORDS: { readonly [type in ProblemType]: string } = {
 const URN = 'urn:ietf:params:acme:error:';
 
 export interface Failure {
-  /** As RFC 8555 §6.7 calls it. */
+  /** The problem type (RFC 8555 §6.7), without the URN prefix. */
   readonly type: string;
   readonly words: string;
   readonly detail: string;
@@ -52,7 +52,7 @@ export function wordsOf(type: string): string {
   return Object.hasOwn(WORDS, type) ? WORDS[type as ProblemType] : 'other error';
 }
 
-/** What stands in the `error` of an order or an authorization. */
+/** Parses the `error` field of an order or an authorization. */
 export function failureIn(error: Json | undefined): Failure | null {
   if (!isJsonObject(error)) return null;
   const { type, detail } = error as { readonly [member: string]: Json };

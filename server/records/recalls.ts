@@ -19,20 +19,20 @@ import { groupBy, recordsOf } from './find.ts';
 import { hitsOf } from './renewals.ts';
 
 export interface RecallItem extends Recall {
-  /** Its certificates. */
+  /** The number of certificates in the recall. */
   readonly total: number;
   readonly replaced: number;
   readonly revoked: number;
   /** Valid, and neither replaced nor revoked. */
   readonly waiting: number;
-  /** It was ended, and clients of some certificates are yet to hear it. */
+  /** The recall has ended, but has not been cleared from all of its certificates yet. */
   readonly isEnding?: true;
 }
 
-/** One after the other, in the order of the database. */
+/** One page of recalled certificates, in index order. */
 export interface RecalledPage {
   readonly records: readonly Record[];
-  /** Where the next one begins; undefined: there is none. */
+  /** The cursor for the next page; undefined on the last page. */
   readonly next: Cursor | undefined;
 }
 
@@ -144,7 +144,7 @@ function recallTermOf({ fields }: Record): string | undefined {
   return recall && TERMS.recall + recall.id;
 }
 
-/** Certificates under recall that are valid and not revoked; of one recall alone, if it is named. */
+/** A page of recalled certificates that are still valid, optionally from one recall only. */
 export async function recalledAfter(
   reader: Reader,
   cursor: Cursor | undefined,
@@ -176,8 +176,8 @@ export async function recalledAfter(
 export type ReplacedByName = Map<string, ReadonlySet<string>>;
 
 /**
- * The serial numbers of those that have been replaced, and are not marked so yet. Pass the same `cache`
- * for all pages of one pass, so that a name shared by many certificates is read only once.
+ * The serial numbers of the records that have been replaced but are not marked yet. Pass the same
+ * `cache` for all pages of one pass, so that a name shared by many certificates is read only once.
  */
 export async function replacedAmong(
   reader: Reader,

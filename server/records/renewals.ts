@@ -16,7 +16,7 @@ export interface Hit {
   readonly id: string;
 }
 
-/** What only a certificate's record has. */
+/** The fields that the search index does not have. */
 interface Summary {
   readonly notBeforeMs: number;
   readonly isRevoked: boolean;

@@ -1,5 +1,5 @@
-// How things stand, in the words in which operators search for it: for all who offer the choice, and
-// need not load what searches.
+// The states that operators can filter by. They are in their own file so that the CLI and the web
+// console can list them without loading the search code.
 
 export const CERTIFICATE_STATES = ['valid', 'expired', 'revoked'] as const;
 export type CertificateState = (typeof CERTIFICATE_STATES)[number];

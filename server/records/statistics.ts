@@ -1,7 +1,7 @@
-// Figures about a CA: what ends in the next weeks and whether it was renewed, what was issued, and what
-// failed and why. The certificates that Akamu issues to itself are not counted.
-// Invariant: figures are as old as they say. They are counted anew only after many times as long as
-// counting took, so that nobody who looks often keeps the database busy.
+// CA statistics: upcoming expiries and their renewals, issuance, and failures by reason. The
+// certificates that Akamu issues to itself are not counted. Invariant: the figures carry the time
+// they were computed, and are cached for many times as long as that took, so frequent requests
+// cannot keep the database busy.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DAY_MS } from '../../core/lib/time.ts';
@@ -13,14 +13,14 @@ import { wordsOf } from './problems.ts';
 import { notRenewedAt } from './renewals.ts';
 
 export interface Week {
-  /** Midnight UTC with which it begins; the first one has begun. */
+  /** The start of the week, at midnight UTC. The first week starts today. */
   readonly fromMs: number;
   readonly untilMs: number;
-  /** Certificates that end in it and were not revoked. */
+  /** Unrevoked certificates that expire in this week. */
   readonly ending: number;
   /** Of these, those with a name that was not renewed. */
   readonly notRenewed: number;
-  /** Of these, those in the last third of their time, and at most `WEEKS_DUE` before their end. */
+  /** Of these, those in the last third of their lifetime and within `WEEKS_DUE` of expiry. */
   readonly due: number;
 }
 
@@ -49,16 +49,16 @@ export interface Statistics {
 
 const WEEK_MS = 7 * DAY_MS;
 const WEEKS = 13;
-/** Clients renew in the last third of the time of a certificate, or in its last month. */
+/** Clients renew in the last third of a certificate's lifetime, or in its last month. */
 const WEEKS_DUE = 5;
 const DAYS = 30;
 const MIN_AGE_MS = 2_000;
-/** How long whoever looks waits for newer figures than there are. */
+/** How long a request waits for fresh figures before it gets the cached ones. */
 const TIMEOUT_MS = 300;
-/** Of the time, one part in so many may go into counting. */
+/** Counting may take at most 1/SHARE of the time. */
 const SHARE = 50;
 
-/** Keeps the figures until they are due again. Has a reader of its own: counting can take seconds. */
+/** Caches the statistics. It has its own reader, because counting can take seconds. */
 export class StatisticsService {
   readonly #reader: Reader;
   readonly #nowMs: () => number;
@@ -71,7 +71,7 @@ export class StatisticsService {
     this.#nowMs = nowMs;
   }
 
-  /** Of a large database the last figures are shown while new ones are counted. */
+  /** On a large database, returns the cached figures while new ones are being computed. */
   async get(): Promise<Statistics> {
     if (this.#nowMs() >= this.#dueMs) this.#counting ??= this.#count();
     const [latest, counting] = [this.#latest, this.#counting];
@@ -138,7 +138,7 @@ export async function countAll(reader: Reader, nowMs: number): Promise<Statistic
   };
 }
 
-/** Rows with a time, as a table `t`. */
+/** Selects the times of failures within a range. */
 const FAILED: Sql = {
   sql: `SELECT at_ms FROM search_terms
     WHERE term >= '${TERMS.failed}' AND term < 'failed;' AND at_ms >= ? AND at_ms < ?`,
@@ -159,14 +159,14 @@ function withoutOwn({ sql, values }: Sql): Sql {
   return { sql: `SELECT * FROM (${sql}) every_one WHERE ${NOT_OWN}`, values };
 }
 
-/** By the number of a span: how many rows it has, and other sums of them. */
+/** By span number: the row count, followed by any other sums. */
 type Counts = ReadonlyMap<number, readonly number[]>;
 
 function countOf(counts: Counts, span: number, which = 0): number {
   return counts.get(span)?.[which] ?? 0;
 }
 
-/** Counts the rows of each span, and `sums` of them; of the first span what is not before `sinceMs`. */
+/** Counts the rows in each span and computes `sums`. The first span starts at `sinceMs`. */
 async function perSpan(
   reader: Reader,
   rows: Sql,
@@ -178,7 +178,7 @@ async function perSpan(
   sinceMs: number = firstMs,
   ...sums: readonly string[]
 ): Promise<Counts> {
-  // What each database makes of a division differs; what is left over does not.
+  // Integer division differs between databases, but the remainder does not.
   const sql = `SELECT span, ${['count(*)', ...sums].join(', ')} FROM
     (SELECT found.*, (at_ms - ?) - (at_ms - ?) % ${spanMs} AS span FROM (${rows.sql}) found) spans
     GROUP BY span`;
