@@ -21,7 +21,7 @@ export interface DueCommand {
   readonly unsaved: { readonly [id: string]: number };
 }
 
-/** The notification about expiring certificates. It is never over: it continues where it left off. */
+/** The notification about expiring certificates. It never resolves; each run resumes the last. */
 export const CERTIFICATES = 'certificates';
 export const MAX_LEFT_MS = 14 * DAY_MS;
 /** A shorter outage may be a restart. */

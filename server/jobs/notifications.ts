@@ -34,7 +34,7 @@ export interface NoticeOptions {
 }
 
 const MINUTE_MS = 60_000;
-/** A search through all that end soon. Those that end before the next one are looked at each time. */
+/** How often all certificates are searched. Those that expire sooner are checked on every run. */
 const CERTIFICATES_EVERY_MS = 60 * MINUTE_MS;
 const MAX_PAUSE_MS = 60 * MINUTE_MS;
 

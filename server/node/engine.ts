@@ -123,7 +123,7 @@ export class Engine {
     this.#policy = policy;
   }
 
-  /** Opens the database for the first time. Rejects when that fails: an operator is watching. */
+  /** Opens the database for the first time. Rejects without retrying: an operator is watching. */
   async start(): Promise<void> {
     await this.#begin({ mustExist: false });
     this.#checks = setInterval(() => this.#check(), CHECK_MS).unref();
