@@ -1,5 +1,5 @@
-// One certificate authority, opened: it issues leaves, signs revocation lists and derives secrets.
-// Invariant: nothing it does after opening needs a file, a clock or the network.
+// An opened certificate authority: issues leaf certificates, signs CRLs and derives secrets.
+// Invariant: once open, it needs no file, clock or network.
 
 import { hash } from 'node:crypto';
 import type { IssueRequest, IssueResult } from '../../core/contract/issuance.ts';
@@ -23,44 +23,44 @@ import type { CaDoor, CaFiles } from './maker.ts';
 
 export interface CertificateAuthority {
   readonly id: string;
-  /** Of the key that is really there, which need not be the configured type. */
+  /** The type of the actual key, which may differ from the configured one. */
   readonly keyType: CaKeyType;
-  /** For OCSP answers and everything else the issuing key signs. */
+  /** Signs OCSP responses and everything else that needs the issuing key. */
   readonly issuer: Issuer;
-  /** What follows the leaf in a download: issuing certificate and intermediates, PEM. */
+  /** The PEM chain served after the leaf: the issuing certificate and other intermediates. */
   readonly chainPem: string;
-  /** The trust anchor, PEM; undefined when only certificates below it are known here. */
+  /** The trust anchor in PEM; undefined if this node has only the intermediates. */
   readonly rootPem: string | undefined;
-  /** Of the trust anchor, if there is one. */
+  /** The trust anchor's CRL, if any. */
   readonly rootList: RevocationList | undefined;
   /** SHA-256 of the SubjectPublicKeyInfo of every key of this CA, unpadded base64url. */
   readonly spkiHashes: ReadonlySet<string>;
-  /** Identifiers of those keys, and of the key above them, by which the CA is known again. */
+  /** Identifiers of those keys and of their parent's key, used to recognize the CA later. */
   readonly keyIds: ReadonlySet<string>;
-  /** What of it was made just now, in words; undefined when all was there. */
+  /** Describes what was just created; undefined if everything already existed. */
   readonly made: string | undefined;
   /** Unix milliseconds at which the issuing certificate expires. */
   readonly expiresMs: number;
-  /** When it began, and when the highest certificate above it ends. */
+  /** The issuing certificate's notBefore, and the expiry of the top of its chain. */
   readonly startsMs: number;
   readonly rootExpiresMs: number;
-  /** What its certificate and those above it let it certify. */
+  /** The name and purpose constraints of its chain. */
   readonly limits: ChainLimits;
-  /** Why clients may refuse what is issued at this moment. */
+  /** Reasons why clients may reject certificates issued at this time. */
   doubts(nowMs: number): readonly Doubt[];
-  /** Issues for an order; a mistake is a result, not an exception. */
+  /** Issues a certificate for an order. Errors are returned, not thrown. */
   issue(request: IssueRequest): IssueResult;
-  /** For our own listeners, which need a certificate even where `limits` make it worthless. */
+  /** For our own listeners, which need a certificate even if it violates `limits`. */
   issueOwn(request: IssueRequest): IssueResult;
   /** A signed revocation list, DER. */
   crl(content: CrlContent): Uint8Array;
-  /** 32 bytes for one purpose, the same wherever this CA key is. */
+  /** A 32-byte secret for one purpose, identical on every node that has this CA key. */
   deriveSecret(label: string): Uint8Array;
 }
 
-/** A CA that an operator gave another key; its id is that of the first one, a dot and a tag. */
+/** The successor of a re-keyed CA. Its id is the original id, a dot and a tag. */
 export interface HeirCa extends CertificateAuthority {
-  /** From when on orders are for it. */
+  /** When it starts to take new orders. */
   readonly sinceMs: number;
 }
 
@@ -69,7 +69,7 @@ export interface OpenedCa extends CertificateAuthority {
   readonly heirs: readonly HeirCa[];
 }
 
-/** Opens a CA, making its keys and certificates on the first start. Throws CaError. */
+/** Opens a CA, creating its keys and certificates on first start. Throws CaError. */
 export function openCa(config: CaConfig, door: CaDoor): OpenedCa {
   const { files, heirs } = openCaFiles(config, door);
   return {
@@ -83,7 +83,7 @@ export function openCa(config: CaConfig, door: CaDoor): OpenedCa {
   };
 }
 
-/** A CA out of what its files have. */
+/** Builds a CA from its loaded files. */
 export function authorityOf(config: CaConfig, files: CaFiles): CertificateAuthority {
   const { issuer, above, rootList, made } = files;
   const all = [issuer.certificate, ...above];
@@ -120,7 +120,7 @@ export function authorityOf(config: CaConfig, files: CaFiles): CertificateAuthor
   };
 }
 
-/** Orders are refused when they are made; the certificate of the CA may be another one since. */
+/** Orders are checked at creation, but the CA certificate may have changed since. */
 function beyondLimits({ names }: ChainLimits, request: IssueRequest): string | undefined {
   const reasons = request.identifiers.map((name) => constraintAgainst(names, name));
   return reasons.find((reason) => reason !== undefined);
@@ -139,7 +139,7 @@ export function leafPolicy(config: CaConfig, limits: ChainLimits): LeafPolicy {
   };
 }
 
-/** Roots stay out, since clients have them; but some clients want two certificates at least. */
+/** Omits roots, which clients have, except that some clients need at least two certificates. */
 function chainOf(all: readonly Certificate[]): readonly Certificate[] {
   const below = all.filter((certificate) => !isSelfIssued(certificate));
   return below.length === 0 ? all.slice(0, 1) : below;

@@ -1,20 +1,20 @@
-// What in the certificate of a CA, or of one above it, makes clients refuse everything below: its time,
-// and what the stricter of them ask for (RFC 5280 §4.2, as OpenSSL's X509_V_FLAG_X509_STRICT has it).
-// Invariant: a CA that Akamu has made gives no cause for doubt before its time is over.
-// Never here: what makes a CA useless to us (checks.ts).
+// Warns about flaws in a CA's chain that make clients reject its certificates: validity periods,
+// and the requirements of strict clients (RFC 5280 §4.2, OpenSSL's X509_V_FLAG_X509_STRICT).
+// Invariant: a CA created by Akamu causes no warning until it expires.
+// Not here: flaws that stop Akamu itself from using the CA (checks.ts).
 
 import { equalBytes } from '../../core/lib/bytes.ts';
 import { type Certificate, subjectOf } from '../x509/certificate.ts';
 import { findExtension, readBasicConstraints } from '../x509/extension-reader.ts';
 import { readPublicKey } from '../x509/public-key.ts';
 
-/** What works here and will trouble others. */
+/** A warning: Akamu can work with this, but clients may not. */
 export interface Doubt {
   readonly message: string;
   readonly fix: string;
 }
 
-/** `chain`: the issuing certificate, and those above it. Throws Refusal or DerError. */
+/** `chain` starts with the issuing certificate. Throws Refusal or DerError. */
 export function chainDoubts(chain: readonly Certificate[], nowMs: number): readonly Doubt[] {
   return chain.flatMap((certificate, below) => {
     const found = [

@@ -1,7 +1,7 @@
-// What the certificates of a CA, and those above them, let a leaf be: names (RFC 5280 §4.2.1.10) and
-// purposes (§4.2.1.12, which all clients nest). Tools that check chains refuse whatever is beyond.
-// Invariant: a constraint that this file cannot express forbids more, never less.
-// Never here: judging a name (core/contract/name-constraints.ts).
+// The constraints that a CA's chain puts on leaves: names (RFC 5280 §4.2.1.10) and extended key
+// usages (§4.2.1.12, which all clients apply down the chain). Verifiers reject any violation.
+// Invariant: a constraint that cannot be represented here is made stricter, never looser.
+// Not here: checking a name (core/contract/name-constraints.ts).
 
 import { networkText } from '../../core/contract/ip-network.ts';
 import type { DottedOid } from '../../core/contract/issuance.ts';
@@ -22,12 +22,12 @@ import { dottedOid, OID, type OidName } from '../x509/oids.ts';
 export interface ChainLimits {
   /** One for each certificate that has constraints on DNS names or addresses. */
   readonly names: readonly NameConstraints[];
-  /** Whether a leaf may have a subject: one of the certificates allows certain ones only. */
+  /** Whether a leaf may have a subject; false if the chain constrains subjects. */
   readonly hasFreeSubject: boolean;
   readonly allowsPurpose: (purpose: OidName | DottedOid) => boolean;
 }
 
-/** What all of these certificates allow together. Throws Refusal or DerError. */
+/** The intersection of these certificates' constraints. Throws Refusal or DerError. */
 export function chainLimits(chain: readonly Certificate[]): ChainLimits {
   const constraints = chain.flatMap(({ extensions }) => {
     const found = findExtension(extensions, 'nameConstraints');
@@ -68,7 +68,7 @@ function readNameConstraints(value: Uint8Array): { names: NameConstraints; hasSu
 
 const DIRECTORY_NAME = contextTag(4, 'constructed');
 
-/** The names at the roots of the subtrees; RFC 5280 knows no minimum but 0, and no maximum. */
+/** The base names of the subtrees. RFC 5280 requires a minimum of 0 and no maximum. */
 function basesOf(subtrees: DerValue | undefined): readonly DerValue[] {
   if (subtrees === undefined) return [];
   return childrenOf(subtrees, 'the subtrees').map((subtree) => {
@@ -85,7 +85,7 @@ function subtreesOf(
   const [dns, ip, email] = [of(GENERAL_NAME.dns), of(GENERAL_NAME.ip), of(GENERAL_NAME.email)];
   return {
     ...(dns.length > 0 && { dns: dns.map(({ content }) => textOf(content)) }),
-    // Before the @ case can matter.
+    // The local part can be case-sensitive.
     ...(email.length > 0 && {
       email: email.map(({ content }) => Buffer.from(content).toString('latin1')),
     }),
@@ -97,7 +97,7 @@ function textOf(content: Uint8Array): string {
   return Buffer.from(content).toString('latin1').toLowerCase();
 }
 
-/** An address and its mask; undefined when the mask has holes, as no network has. */
+/** An address and its mask; undefined if the mask is not contiguous. */
 function networkOf(content: Uint8Array): readonly string[] | undefined {
   const middle = content.length / 2;
   if (middle !== 4 && middle !== 16) return undefined;

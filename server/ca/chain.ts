@@ -1,7 +1,7 @@
-// The certificates above a CA: found among those that its files have, in whatever order, by who has
-// signed whom.
-// Invariant: each certificate of a chain is signed by the next. Never here: whether clients are content
-// with a chain (chain-doubts.ts).
+// Builds a CA's chain from the certificates in its files, which may be in any order, by following
+// their signatures.
+// Invariant: each certificate in a chain is signed by the next.
+// Not here: whether clients will accept the chain (chain-doubts.ts).
 
 import { createPublicKey, X509Certificate } from 'node:crypto';
 import { equalBytes } from '../../core/lib/bytes.ts';
@@ -18,15 +18,15 @@ import { chainDoubts, type Doubt } from './chain-doubts.ts';
 import { CaError, type CaPaths, rootBeside } from './config.ts';
 
 export interface Chain {
-  /** Lowest first, as far as they are known. */
+  /** The known parent certificates, nearest first. */
   readonly above: readonly Certificate[];
-  /** What will trouble clients at this moment. */
+  /** Problems that clients would have with the chain at this time. */
   readonly doubts: (nowMs: number) => readonly Doubt[];
 }
 
 /**
- * What is above an issuing certificate: in its own file, and in that of the root. Throws a CaError when
- * its own file has what does not belong to it.
+ * Finds an issuing certificate's parents in its own file and in the root file. Throws CaError if
+ * its own file contains unrelated certificates.
  */
 export function findChain(
   issuing: Certificate,
@@ -45,14 +45,14 @@ export function findChain(
     const { message, fix } = isSignedBy(own, issuing) ? keyAbove(issuing, own) : explain(top, own);
     throw new CaError(`${paths.cert}: ${message}; ${fix}`);
   }
-  // A complete chain may stand beside the root of another CA, whose file has the usual name.
+  // A complete chain may share a folder with another CA's root that has the default file name.
   const isMeant = !isSelfIssued(top) || paths.rootCert !== rootBeside(paths.cert);
   const [stranger] = strangers;
   const strange = stranger !== undefined && isMeant ? [explain(top, stranger)] : [];
   return { above, doubts: (nowMs) => [...strange, ...chainDoubts(chain, nowMs)] };
 }
 
-/** Whether the second has signed the first, with any key that OpenSSL knows. */
+/** Whether `upper` signed `lower`, for any key type that OpenSSL supports. */
 export function isSignedBy(lower: Certificate, upper: Certificate): boolean {
   if (!isSameName(lower.issuer, upper.subject)) return false;
   const key = readPublicKey(upper.spki);
@@ -87,7 +87,7 @@ function certificatesAbove(
   return above;
 }
 
-/** A root that signed itself may have done so with anything: nobody looks. */
+/** A self-signed root may use any algorithm, since clients do not verify its signature. */
 function refuseBroken(certificate: Certificate, path: string): void {
   if (isSelfIssued(certificate)) return;
   const what = `the certificate of ${subjectOf(certificate)}`;
@@ -96,7 +96,7 @@ function refuseBroken(certificate: Certificate, path: string): void {
   throw new CaError(`${path}: ${reason.replace(/;.*/, '')}; reissue it with SHA-256`);
 }
 
-/** Those that share no key with the others and have signed none of them. */
+/** Certificates that share no key with the others and signed none of them. */
 function strangersIn(
   known: readonly Certificate[],
   chain: readonly Certificate[],
@@ -109,7 +109,7 @@ function strangersIn(
   });
 }
 
-/** The key of the root, say, where that of the issuing certificate belongs. */
+/** Warns that a parent's key, such as the root's, is configured as the issuing key. */
 function keyAbove(issuing: Certificate, lower: Certificate): Doubt {
   const message = `the key in key_file belongs to ${subjectOf(issuing)}, not to ${subjectOf(lower)}`;
   return { message, fix: "set key_file to the intermediate CA's key" };

@@ -1,6 +1,6 @@
-// Reading the keys and certificates of a CA from their files, and judging whether they can be one.
-// Invariant: what passes here is a CA that may sign certificates and CRLs, with its own key.
-// Never here: which files there are, making new ones, what is above (chain.ts).
+// Reads a CA's keys and certificates from their files and checks that they form a usable CA.
+// Invariant: a CA that passes may sign certificates and CRLs, and matches its key.
+// Not here: locating or creating the files, or building the chain (chain.ts).
 
 import { equalBytes } from '../../core/lib/bytes.ts';
 import { readCertificates, readPrivateKey } from '../../io/files/credentials.ts';
@@ -14,13 +14,13 @@ import { type CaKey, readCaKey } from '../x509/keys.ts';
 import { attempt } from '../x509/refusal.ts';
 import { CaError } from './config.ts';
 
-/** Certificates in the order of their file, and its text as plain PEM. */
+/** The certificates in file order, and the file's text as plain PEM. */
 export interface CertFile {
   readonly certificates: readonly Certificate[];
   readonly pem: string;
 }
 
-/** The key in a file; undefined when there is no such file. `label` names the setting. */
+/** Reads a key; undefined if the file does not exist. `label` names the setting. */
 export function readKeyFile(label: string, path: string): CaKey | undefined {
   const pem = plainPem(label, () => readPrivateKey(path));
   if (pem === undefined) return undefined;
@@ -29,7 +29,7 @@ export function readKeyFile(label: string, path: string): CaKey | undefined {
   throw new CaError(`${label} ${path}: ${reading.reason}`);
 }
 
-/** The certificates in a file, one at least; undefined when there is no such file. */
+/** Reads one or more certificates; undefined if the file does not exist. */
 export function readCertFile(label: string, path: string): CertFile | undefined {
   const pem = plainPem(label, () => readCertificates(path));
   if (pem === undefined) return undefined;
@@ -54,7 +54,7 @@ function plainPem(label: string, read: () => string): string | undefined {
   }
 }
 
-/** The issuer that a key makes with its own certificate, whichever of them that is. */
+/** Pairs a key with whichever of the certificates matches it. */
 export function issuerOf(
   key: CaKey,
   certificates: readonly Certificate[],
@@ -73,7 +73,7 @@ export function belongsTogether({ key, certificate }: Issuer): boolean {
   return equalBytes(key.publicKey.spki, certificate.spki);
 }
 
-/** `above`: the certificates above it, which a renewal needs. */
+/** `above`: its parent certificates, which a renewal needs. */
 export function checkIssuing(
   certificate: Certificate,
   path: string,
@@ -85,7 +85,7 @@ export function checkIssuing(
   if (constraints === undefined || !readBasicConstraints(constraints.value).ca) {
     throw new CaError(`${path}: not a CA certificate (basicConstraints must have CA:TRUE)`);
   }
-  // Without the extension a key may do everything (RFC 5280 §6.1.4 (n)).
+  // Without the extension, all usages are allowed (RFC 5280 §6.1.4 (n)).
   const usage = findExtension(extensions, 'keyUsage');
   const bits = usage === undefined ? undefined : readKeyUsage(usage.value);
   for (const name of ['keyCertSign', 'crlSign'] as const) {

@@ -1,4 +1,4 @@
-// What an operator configures of one CA, and what goes wrong with its files.
+// The configuration of one CA, and the error type for problems with its files.
 // Invariant: every CaError names the file and the fix.
 
 import { dirname, join } from 'node:path';
@@ -10,13 +10,13 @@ export interface CaConfig {
   readonly id: string;
   /** PEM of the issuing key. */
   readonly keyFile: string;
-  /** PEM of the issuing certificate, followed by those above it. */
+  /** PEM of the issuing certificate, followed by its chain. */
   readonly certFile: string;
-  /** Default: `root-key.pem` beside `keyFile`. Read only to make a new issuing certificate. */
+  /** Default: `root-key.pem` beside `keyFile`. Read only to sign a new issuing certificate. */
   readonly rootKeyFile?: string;
   /** Default: `root.pem` beside `certFile`. */
   readonly rootCertFile?: string;
-  /** For keys that are made; a key that is there may be of any supported type. */
+  /** For generated keys; an existing key may be of any supported type. */
   readonly keyType: CaKeyType;
   readonly validityDays: number;
   readonly caValidityYears: number;
@@ -26,10 +26,10 @@ export interface CaConfig {
   readonly ocspUrl?: string;
   /** Where clients can fetch the issuing certificate. */
   readonly issuerUrl?: string;
-  /** Where they can fetch the revocation list and the certificate of the root. */
+  /** Where clients can fetch the root's CRL and certificate. */
   readonly rootCrlUrl?: string;
   readonly rootUrl?: string;
-  /** `crlUrl` and `issuerUrl` of an heir (succession.ts), by its id. */
+  /** `crlUrl` and `issuerUrl` of a successor CA (succession.ts), by its id. */
   readonly heirAddresses?: (id: string) => Pick<CaConfig, 'crlUrl' | 'issuerUrl'>;
 }
 
@@ -56,7 +56,7 @@ export function caPaths(
   };
 }
 
-/** Where a root is looked for that no setting names. */
+/** The default path of the root certificate. */
 export function rootBeside(certFile: string): string {
   return join(dirname(certFile), 'root.pem');
 }

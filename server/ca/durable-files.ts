@@ -1,6 +1,6 @@
-// Sets of files that appear together or not at all: each is written beside its place as
-// `NAME.new`, synced, and the names are then switched one after the other, the deciding one last.
-// Invariant: no file is ever seen half written, and one that exists is replaced by `replaceFile` only.
+// Creates sets of files atomically: each is written as `NAME.new` and synced, then all are renamed
+// in turn. The last rename commits the set.
+// Invariant: no file is ever seen half written, and only `replaceFile` overwrites one.
 
 import {
   chownSync,
@@ -26,14 +26,14 @@ export interface NewFile {
   readonly mode: number;
 }
 
-/** Where a file stands until the whole set is written. */
+/** The temporary path of a file until its whole set is written. */
 export function pendingPath(path: string): string {
   return `${path}.new`;
 }
 
 /**
- * What a file holds, one character for each byte, as `NewFile` has it: operators may have put DER
- * there. Undefined when there is none.
+ * Reads a file as one character per byte, like `NewFile`, since it may contain DER. Undefined if
+ * the file does not exist.
  */
 export function readIfPresent(path: string): string | undefined {
   try {
@@ -45,8 +45,8 @@ export function readIfPresent(path: string): string | undefined {
 }
 
 /**
- * Writes one pending file; throws EEXIST when it is already there. The first pending file of a set
- * is therefore a lock: of two processes one gets it.
+ * Writes one pending file; throws EEXIST if it exists. The first pending file of a set therefore
+ * acts as a lock between processes.
  */
 export function writePending(file: NewFile): void {
   mkdirSync(dirname(file.path), { recursive: true });
@@ -55,7 +55,7 @@ export function writePending(file: NewFile): void {
     writeFileSync(handle, file.content, 'latin1');
     fsyncSync(handle);
   } catch (error) {
-    // It is ours, and what a full disk left of it would stop the next start.
+    // We created it, and a partial file left by a full disk would block the next start.
     dropPending(file.path);
     throw new OperatorError(`cannot write ${file.path}: ${(error as Error).message}`, {
       cause: error,
@@ -65,7 +65,7 @@ export function writePending(file: NewFile): void {
   }
 }
 
-/** Gives a pending file its name, durably. Another process may have done so already. */
+/** Durably renames a pending file into place. Another process may have done so already. */
 export function settle(path: string): void {
   try {
     renameSync(pendingPath(path), path);
@@ -80,12 +80,12 @@ export function settle(path: string): void {
   }
 }
 
-/** Puts another content in the place of a file, all at once. Who could read it still can. */
+/** Replaces a file's content atomically, preserving who can read it. */
 export function replaceFile(path: string, content: string): void {
   const { mode, uid, gid } = statSync(path);
   dropPending(path);
   writePending({ path, content, mode: mode & 0o777 });
-  // Root may act for the user of the server.
+  // Root may be running this on behalf of the server's user.
   if (process.getuid?.() === 0) chownSync(pendingPath(path), uid, gid);
   settle(path);
 }

@@ -1,6 +1,6 @@
-// Opening the files of a CA: loaded and checked, or made on the first start.
-// Invariant: what an interrupted start leaves is completed, reused or refused, never taken for
-// another CA's.
+// Loads and checks a CA's files, or creates them on first start.
+// Invariant: files left by an interrupted start are completed, reused or rejected, never mistaken
+// for another CA's.
 
 import { makeIssuer } from '../x509/issuer.ts';
 import type { CaKey } from '../x509/keys.ts';
@@ -26,7 +26,7 @@ const LOCK_WAIT_MS = 10_000;
 const LOCK_POLL_MS = 25;
 const COMPLETED = 'the remaining CA files after an interrupted start';
 
-/** Loads the CA, or makes it when neither key nor certificate file is there. Throws CaError. */
+/** Loads the CA, or creates it if neither key nor certificate file exists. Throws CaError. */
 export function openCaFiles(config: CaConfig, door: CaDoor): Succession {
   const paths = caPaths(config);
   const reading = attempt('a certificate', () => openOrCreate(config, paths, door));
@@ -55,7 +55,7 @@ function openOrCreate(config: CaConfig, paths: CaPaths, door: CaDoor): Successio
   );
 }
 
-/** The CA in its files; undefined when neither key nor certificate is there. */
+/** Loads the CA; undefined if neither key nor certificate exists. */
 export function loadIfPresent(paths: CaPaths): CaFiles | undefined {
   const key = readKeyFile('key_file', paths.key);
   const settled = readCertFile('cert_file', paths.cert);
@@ -79,10 +79,10 @@ export function loadIfPresent(paths: CaPaths): CaFiles | undefined {
   return undefined;
 }
 
-/** A start that was interrupted before its last step left everything but the last name. */
+/** Recovers from a start that was interrupted just before its final rename. */
 function pendingCert(paths: CaPaths, key: CaKey): CertFile | undefined {
   const pem = readIfPresent(pendingPath(paths.cert));
-  // Gone: then the process that is making this CA has just finished.
+  // If it is gone, the process that was creating this CA has just finished.
   if (pem === undefined) return readCertFile('cert_file', paths.cert);
   const reading = attempt('the certificate', () => certificatesIn(pem));
   const [issuing] = reading.ok ? reading.value : [];

@@ -15,19 +15,19 @@ import { type LeafPolicy, leafKeyUsages, termsForMail, validityMsOf } from './le
 import { lintLeaf } from './lint.ts';
 import { leafSerial, leafValidity, planLeaf } from './profile.ts';
 
-/** What one CA issues with. */
+/** Everything that a CA needs to issue a leaf. */
 export interface LeafAuthority {
   readonly issuer: Issuer;
   readonly policy: LeafPolicy;
-  /** Key of the PRF that makes serial numbers. */
+  /** Key of the PRF that derives serial numbers. */
   readonly serialSecret: Uint8Array;
-  /** SPKI hashes of the CA's own keys: nobody else may use them. */
+  /** SPKI hashes of the CA's own keys, which no leaf may use. */
   readonly ownKeys: ReadonlySet<string>;
 }
 
 type Refused = Extract<IssueResult, { ok: false }>;
 
-/** A certificate as far as it follows from the order, before anything vouches for it. */
+/** An unsigned certificate, as determined by the order. */
 export interface PlannedLeaf {
   readonly ok: true;
   readonly plan: CertificatePlan;
@@ -36,14 +36,14 @@ export interface PlannedLeaf {
 }
 
 /**
- * Issues for an order. One request makes one certificate, but for the signature of ECDSA. Whatever
- * goes wrong is the order's end: a node that failed here would fail again after each start.
+ * Issues a certificate. The result is deterministic, except for ECDSA signatures. Any error fails
+ * the order, because a node that threw here would throw again after every restart.
  */
 export function issueLeaf(authority: LeafAuthority, request: IssueRequest): IssueResult {
   return orRefused(() => issue(authority, request));
 }
 
-/** What goes wrong here is a refusal as well. */
+/** Turns exceptions into rejections. */
 export function orRefused<T>(make: () => T): T | Refused {
   try {
     return make();
@@ -59,7 +59,7 @@ function issue(authority: LeafAuthority, request: IssueRequest): IssueResult {
   return checked(planned, der, authority.issuer, request);
 }
 
-/** Whatever the CA refuses, it refuses here. */
+/** Plans the certificate. All of the CA's reasons to reject a request are checked here. */
 export function planCertificate(
   authority: LeafAuthority,
   request: IssueRequest,
@@ -78,7 +78,7 @@ export function planCertificate(
   if (mistake !== undefined) return refused('badCSR', mistake);
   const validity = leafValidity(request, issuer, validityMsOf(policy));
   if (!validity.ok) return validity;
-  // All that makes a difference is in it: whatever goes wrong, no two certificates share a number.
+  // Every input goes into the serial, so two different certificates never share one.
   const { notBeforeMs, notAfterMs } = validity.value;
   const about = terms === undefined ? '' : ` ${canonical(terms)}`;
   const name = `${request.order} ${notBeforeMs} ${notAfterMs}${about}`;
@@ -87,7 +87,7 @@ export function planCertificate(
   return { ok: true, plan, csr, policy };
 }
 
-/** The finished certificate, after a last look at it. `issuer` says what its signature has to be. */
+/** Lints the finished certificate. Its signature is checked against `issuer`. */
 export function checked(
   { plan, csr, policy }: PlannedLeaf,
   der: Uint8Array,
@@ -111,7 +111,7 @@ export function checked(
   };
 }
 
-/** Magnitude as `CertificateFacts.serial` has it. */
+/** Formats a magnitude like `CertificateFacts.serial`. */
 export function serialText(serial: Uint8Array): string {
   return toHex(serial).replace(/^(?:00)+(?=..)/, '');
 }

@@ -1,6 +1,6 @@
-// What a leaf is to have beyond names and key: what the CA gives everybody, or what the terms of the
-// order's profile say. Invariant: terms win over the configuration wherever both speak, since all
-// nodes have the same terms for an order.
+// The contents of a leaf besides its names and key: the CA's defaults, or the terms of the order's
+// profile.
+// Invariant: terms override the configuration, because an order's terms are the same on all nodes.
 
 import { isDevice, partsOf } from '../../core/contract/device.ts';
 import type { Identifier } from '../../core/contract/identifier.ts';
@@ -16,7 +16,7 @@ import { encodeName, MAX_NAME_PART } from '../x509/name.ts';
 import type { OidName } from '../x509/oids.ts';
 import type { KeyKind } from '../x509/public-key.ts';
 
-/** Where the issuer of a certificate is asked about it, and found. */
+/** URLs for checking a certificate's revocation status and fetching its issuer. */
 export interface Addresses {
   readonly crlUrl?: string;
   readonly ocspUrl?: string;
@@ -26,20 +26,18 @@ export interface Addresses {
 
 export interface LeafPolicy extends Addresses {
   readonly validityDays: number;
-  /** What the chain allows of LEAF_PURPOSES; absent: all. */
+  /** The subset of LEAF_PURPOSES that the chain allows; all of them if absent. */
   readonly purposes?: readonly OidName[];
   /** The chain constrains subjects, which an empty one always satisfies (RFC 5280 §4.2.1.10). */
   readonly needsEmptySubject?: boolean;
-  /** Of the profile that was ordered. */
+  /** The terms of the order's profile. */
   readonly terms?: CertificateTerms;
 }
 
-/**
- * Private CAs need clientAuth for mutual TLS, which public ones may no longer sell: both, then.
- */
+/** Includes clientAuth: public CAs may no longer offer it, but private ones need it for mTLS. */
 export const LEAF_PURPOSES = ['serverAuth', 'clientAuth'] as const;
 
-/** What the kinds of key can do (RFC 3279 §2.3.1, RFC 5480 §3, RFC 9295, RFC 9881). */
+/** The usages that each key family supports (RFC 3279 §2.3.1, RFC 5480 §3, RFC 9295, RFC 9881). */
 const ABLE: { readonly [family in 'rsa' | 'ec' | 'others']: readonly LeafKeyUsage[] } = {
   rsa: ['digitalSignature', 'contentCommitment', 'keyEncipherment', 'dataEncipherment'],
   ec: ['digitalSignature', 'contentCommitment', 'keyAgreement'],
@@ -60,8 +58,8 @@ export function leafKeyUsages(kind: KeyKind, terms?: CertificateTerms): readonly
 const SIGNING: readonly LeafKeyUsage[] = ['digitalSignature', 'contentCommitment'];
 
 /**
- * The terms of a certificate for mail whose request says what its key is to be for (RFC 8823 §3.3): to
- * sign, to encrypt, or both. `asked`: numbers of the bits of its keyUsage.
+ * The terms for an S/MIME certificate whose CSR asks for signing, encryption or both (RFC 8823
+ * §3.3). `asked` holds the bit numbers of the CSR's keyUsage.
  */
 export function termsForMail(terms: CertificateTerms, asked: readonly number[]): CertificateTerms {
   const signs = SIGNING.some((usage) => asked.includes(KEY_USAGE[usage]));
@@ -71,12 +69,12 @@ export function termsForMail(terms: CertificateTerms, asked: readonly number[]):
   return { ...terms, keyUsages };
 }
 
-/** In the order they are written. */
+/** The extended key usages, in encoding order. */
 export function leafPurposes({ terms, purposes }: LeafPolicy): readonly (OidName | DottedOid)[] {
   return terms?.purposes ?? purposes ?? LEAF_PURPOSES;
 }
 
-/** DER of the subject with this common name, if it is to have one. */
+/** The DER subject, with this common name if the leaf gets one. */
 export function leafSubject(
   { terms, needsEmptySubject }: LeafPolicy,
   commonName: string | undefined,
@@ -86,12 +84,12 @@ export function leafSubject(
 }
 
 /**
- * The CN the CSR has, else the first DNS name that fits. Old clients and every list of certificates
- * show the CN, and some (older Java, LibreSSL) choke on an empty subject with its critical SAN; so
- * the subject stays empty only where no DNS name fits into 64 characters, or where a profile says so.
- * An IP address is never the CN: certbot takes every CN for a DNS name, and then cannot renew. A device
- * without a DNS name has its serial number there, by which RADIUS servers know it; a certificate for mail
- * the address.
+ * The CSR's CN, or else the first DNS name that fits. Old clients and certificate lists show the
+ * CN, and some (older Java, LibreSSL) fail on an empty subject with a critical SAN. So the subject
+ * is empty only if no DNS name fits in 64 characters or the profile says so. An IP address is never
+ * the CN: certbot treats every CN as a DNS name and then cannot renew. A device without a DNS name
+ * gets its serial number, by which RADIUS servers identify it; an S/MIME certificate gets the email
+ * address.
  */
 export function leafCommonName(
   policy: Pick<LeafPolicy, 'terms' | 'needsEmptySubject'>,
@@ -103,20 +101,20 @@ export function leafCommonName(
   return fitting.find((name) => name === requested) ?? fitting[0];
 }
 
-/** What the names of an order have for a common name. */
+/** The names in an order that can serve as the common name. */
 export function fittingNames(names: readonly Identifier[]): readonly string[] {
   const hosts = names
     .filter(({ type }) => type === 'dns' || type === 'email')
     .map(({ value }) => value);
   const serials = names.filter(isDevice).map((device) => partsOf(device).serial);
-  // With a dot in it, some programs would take it for the name of a host.
+  // Some programs would mistake a serial number with a dot for a host name.
   const devices = serials.filter((serial) => !serial.includes('.'));
   return (hosts.length > 0 ? hosts : devices).filter((text) => text.length <= MAX_NAME_PART);
 }
 
 /**
- * CRL and authority information access, as far as there are addresses for them. A certificate that
- * cannot be asked about says so, and then names no place to ask (RFC 9608 §3).
+ * The CRL distribution point and AIA extensions, where URLs are configured. A certificate without
+ * revocation information gets noRevAvail and no CRL or OCSP URL (RFC 9608 §3).
  */
 export function pointers({ crlUrl, ocspUrl, issuerUrl, terms }: Partial<LeafPolicy>): Uint8Array[] {
   const isRevocable = terms?.isRevocable ?? true;

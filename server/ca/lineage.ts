@@ -1,7 +1,7 @@
-// Whether a CA is still the one it was: by the identifiers of the keys in its chain, and of the key
-// above it, of which one has to be the same.
-// Invariant: a renewed certificate, a new intermediate under the same root and a new root above the
-// same intermediate are the same CA; what shares no key with it is another one.
+// Checks that a CA is the one that the database was used with: at least one key identifier in its
+// chain, or of the key that signed the chain, must match.
+// Invariant: a renewed certificate, a new intermediate under the same root, or a new root over the
+// same intermediate is the same CA. A CA that shares no key is a different one.
 
 import { hash } from 'node:crypto';
 import { toBase64Url } from '../../core/lib/bytes.ts';
@@ -16,11 +16,11 @@ import type { OidName } from '../x509/oids.ts';
 import { attempt } from '../x509/refusal.ts';
 import { CaError, type CaPaths } from './config.ts';
 
-/** What a database says of the CA it was used with. */
+/** What a database records about the CA it was used with. */
 export interface Lineage {
-  /** The database as operators call it. */
+  /** The database's name in error messages. */
   readonly database: string;
-  /** As `keyIdsOf` had them; empty when it is only known that there was a CA. */
+  /** The result of `keyIdsOf`; empty if all we know is that a CA existed. */
   readonly keyIds: ReadonlySet<string>;
 }
 
@@ -34,7 +34,7 @@ export function keyIdsOf(chain: readonly Certificate[]): ReadonlySet<string> {
   return new Set(ids.map(toBase64Url));
 }
 
-/** Throws a CaError when the chain is that of another CA. */
+/** Throws CaError if the chain belongs to a different CA. */
 export function requireSame(
   lineage: Lineage | undefined,
   id: string,
@@ -49,7 +49,7 @@ export function requireSame(
   );
 }
 
-/** Throws a CaError when a CA was there, and what is left of it is not its root. */
+/** Throws CaError if a CA existed before, unless the remaining root is that CA's. */
 export function requireUnused(
   lineage: Lineage | undefined,
   id: string,
@@ -68,7 +68,7 @@ function isSame({ keyIds }: Lineage, chain: readonly Certificate[]): boolean {
   return keyIds.size === 0 || [...keyIdsOf(chain)].some((id) => keyIds.has(id));
 }
 
-/** What cannot be read identifies nothing; whether it may stand there is not asked here. */
+/** An unreadable identifier is ignored; its validity is not checked here. */
 function keyIdIn(
   extensions: readonly Extension[],
   name: OidName,

@@ -1,8 +1,8 @@
-// The last look at a leaf before anybody else sees it: the DER is parsed again and compared with
-// what was promised. A certificate cannot be taken back, and a faulty RSA signature would give the
-// CA key away (Boneh, DeMillo, Lipton 1997).
-// Invariant: every check reads the finished bytes, none the plan they were made from.
-// Never here: building certificates.
+// Lints a leaf before it is released: parses the DER again and compares it with the expected
+// contents. A certificate cannot be taken back, and a faulty RSA signature would leak the CA key
+// (Boneh, DeMillo, Lipton 1997).
+// Invariant: every check reads the finished bytes, not the plan they were built from.
+// Not here: building certificates.
 
 import { type Identifier, identifierKey, sortIdentifiers } from '../../core/contract/identifier.ts';
 import { equalBytes } from '../../core/lib/bytes.ts';
@@ -35,7 +35,7 @@ import {
 } from './leaf-policy.ts';
 import { leewayMs } from './profile.ts';
 
-/** What the leaf was to be. */
+/** The expected contents of the leaf. */
 export interface Expectation {
   readonly issuer: Issuer;
   readonly policy: LeafPolicy;
@@ -46,7 +46,7 @@ export interface Expectation {
 
 type Check = (certificate: Certificate, expected: Expectation) => boolean;
 
-/** Every check by the sentence that holds when it passes, cheapest first. */
+/** The checks, cheapest first, each keyed by the statement that it verifies. */
 export const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['the version is 3', ({ version }) => version === 3],
   ['the serial number is positive', ({ serial }) => /[1-9a-f]/.test(serial)],
@@ -122,7 +122,7 @@ export const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['the signature verifies', ({ tbs, signature }, { issuer }) => issuer.key.verify(tbs, signature)],
 ]);
 
-/** The sentences of the checks that failed; empty when the certificate may be handed out. */
+/** The statements of the failed checks; empty if the certificate may be released. */
 export function lintLeaf(der: Uint8Array, expected: Expectation): readonly string[] {
   const reading = attempt('the certificate', () => {
     const certificate = parseCertificate(der);
@@ -186,7 +186,7 @@ function altNames(extensions: readonly Extension[]): Identifier[] {
   return found === undefined ? [] : readAltNames(found.value, 'the certificate');
 }
 
-/** As lists, so that a name which stands twice is noticed. */
+/** Compares lists, not sets, so that a duplicate name is caught. */
 function sameNames(found: readonly Identifier[], wanted: readonly Identifier[]): boolean {
   const sorted = sortIdentifiers(wanted);
   return (

@@ -1,6 +1,6 @@
-// The first start of a CA: a root, an issuing intermediate, and their four files.
-// Invariant: the certificate file gets its name last, so a CA is there entirely or not. A root that
-// is already there is used.
+// Creates a CA on first start: a root, an issuing intermediate, and their four files.
+// Invariant: the certificate file is renamed into place last, so a CA exists completely or not at
+// all. An existing root is reused.
 
 import { errorCode } from '../../core/lib/errors.ts';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
@@ -32,16 +32,16 @@ import {
 } from './profile.ts';
 import { CRL_LABEL, signRootList } from './root-list.ts';
 
-/** What comes in through the door: time and randomness. */
+/** Injected dependencies, such as time and randomness. */
 export interface CaDoor {
   /** Unix milliseconds. */
   readonly nowMs: number;
   readonly random: RandomBytes;
-  /** How long to wait for another process that is making the same CA. Default 10 s. */
+  /** How long to wait for another process that is creating the same CA. Default 10 s. */
   readonly lockWaitMs?: number;
-  /** Given: the CA that is opened is this one, or none. */
+  /** If set, opening any other CA fails. */
   readonly lineage?: Lineage;
-  /** What was signed for this CA since its files were made. */
+  /** Certificates and CRLs signed for this CA since its files were created. */
   readonly later?: readonly LaterFile[];
 }
 
@@ -52,19 +52,19 @@ export interface LaterFile {
   readonly key?: string;
 }
 
-/** An issuer and the certificates above it, lowest first, as far as they are known. */
+/** An issuer and its known parent certificates, nearest first. */
 export interface CaFiles {
   readonly issuer: Issuer;
   readonly above: readonly Certificate[];
-  /** The revocation list of the highest of them. */
+  /** The CRL of the topmost certificate. */
   readonly rootList?: RevocationList | undefined;
-  /** Why clients may refuse what is issued. */
+  /** Reasons why clients may reject issued certificates. */
   readonly doubts?: Chain['doubts'];
-  /** What of it was not there before, in words. */
+  /** Describes what was just created. */
   readonly made?: string;
 }
 
-/** What was made, by how many files of the root were. */
+/** Describes what was created, indexed by the number of new root files. */
 const MADE = [
   'a new intermediate CA under the existing root CA',
   'a new root certificate for the existing root key, and an intermediate CA',
@@ -73,8 +73,8 @@ const MADE = [
 const DAYS_PER_YEAR = 365.25;
 
 /**
- * Makes the CA. The pending key file is the lock: undefined when another process holds it, or was
- * faster. Throws CaError when the root that is there cannot be used, or another CA was here before.
+ * Creates the CA. The pending key file is the lock: returns undefined if another process holds it
+ * or finished first. Throws CaError if the existing root is unusable or another CA existed before.
  */
 export function createCa(config: CaConfig, paths: CaPaths, door: CaDoor): CaFiles | undefined {
   const root = readCertFile('root certificate file', paths.rootCert)?.certificates[0];
@@ -132,7 +132,7 @@ function writeCa(config: CaConfig, paths: CaPaths, door: CaDoor, key: CaKey): Ca
   };
 }
 
-/** What an issuing certificate says of the root above it. */
+/** The root's URLs, for the issuing certificate. */
 export function rootAddresses({ rootCrlUrl, rootUrl }: CaConfig): Addresses {
   return {
     ...(rootCrlUrl !== undefined && { crlUrl: rootCrlUrl }),
@@ -140,7 +140,7 @@ export function rootAddresses({ rootCrlUrl, rootUrl }: CaConfig): Addresses {
   };
 }
 
-/** The root that is there, or a new one with the files it wants written (key first). */
+/** The existing root, or a new one with the files to write for it (key first). */
 function openRoot(
   config: CaConfig,
   paths: CaPaths,
@@ -162,7 +162,7 @@ function openRoot(
   }
   const key = rootKey ?? generateCaKey(config.keyType, door.random);
   const parts = caParts(config, door, rootName(config), key);
-  // It has to outlast the issuing certificate, or there would be nothing to renew that with.
+  // The root must outlive the issuing certificate so that it can renew it.
   const notAfterMs = parts.notAfterMs + lifetimeMs(config);
   const der = signCertificate(planRoot({ ...parts, notAfterMs }), key);
   const keyFile: NewFile = { path: paths.rootKey, content: key.toPem(), mode: 0o600 };
@@ -171,7 +171,7 @@ function openRoot(
   return { root: makeIssuer(key, der), files };
 }
 
-/** How long certificates of CAs are valid; both ends count (RFC 5280 §4.1.2.5). */
+/** The lifetime of CA certificates. Both bounds are inclusive (RFC 5280 §4.1.2.5). */
 export function lifetimeMs({ caValidityYears }: CaConfig): number {
   return Math.round(caValidityYears * DAYS_PER_YEAR) * DAY_MS - 1000;
 }

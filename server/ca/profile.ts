@@ -1,7 +1,7 @@
-// What our certificates say (RFC 5280 §4, and the CA/Browser Forum baseline where it makes sense
-// for a private CA): root, issuing intermediate and leaf.
-// Invariant: a leaf's plan is a function of the order, the CSR, the issuer and the policy, so every
-// node plans the same certificate. Never here: signing, checking what was signed (lint.ts).
+// The contents of our root, intermediate and leaf certificates (RFC 5280 §4, and the CA/Browser
+// Forum Baseline Requirements where they suit a private CA). Invariant: a leaf's plan is a function
+// of the order, the CSR, the issuer and the policy, so every node plans the same certificate. Not
+// here: signing and linting (lint.ts).
 
 import { createHmac, hash } from 'node:crypto';
 import type { IssueRequest } from '../../core/contract/issuance.ts';
@@ -38,7 +38,7 @@ export interface Validity {
   readonly notAfterMs: number;
 }
 
-/** What the plan of a CA certificate is made of. */
+/** The inputs to the plan of a CA certificate. */
 export interface CaPlanParts extends Validity {
   readonly serial: Uint8Array;
   /** DER names. */
@@ -55,8 +55,8 @@ export const CA_KEY_USAGES: readonly KeyUsage[] = ['digitalSignature', 'keyCertS
 const NO_CA = basicConstraintsLeaf();
 
 /**
- * The leaf of an order. Left out on purpose: must-staple and every other extension a CSR may ask
- * for, because a certificate that only works with a stapling server fails later, far from here.
+ * Plans the leaf for an order. Must-staple and all other extensions in the CSR are ignored on
+ * purpose: a certificate that needs a stapling server fails later, where the cause is hard to find.
  */
 export function planLeaf(
   request: IssueRequest,
@@ -88,10 +88,9 @@ export function planLeaf(
 }
 
 /**
- * The validity of a leaf in whole seconds. Both ends count (RFC 5280 §4.1.2.5), hence the second less
- * where no end was asked for. An end that nobody asked
- * for is cut to the issuer's own. `problem` tells whose mistake a refusal
- * is.
+ * A leaf's validity in whole seconds. Both bounds are inclusive (RFC 5280 §4.1.2.5), so a default
+ * notAfter is one second earlier; it is also capped at the issuer's expiry. On rejection, `problem`
+ * says whether the client or the server is at fault.
  */
 export function leafValidity(
   request: IssueRequest,
@@ -112,7 +111,7 @@ export function leafValidity(
   if (wanted <= notBeforeMs) {
     return { ok: false, problem: 'badCSR', detail: 'notAfter must be after notBefore' };
   }
-  // The order settled it, unless an older version made the order.
+  // The order fixes notAfter, unless an older release created the order.
   const notAfterMs = request.notAfterMs === undefined ? Math.min(wanted, issuerEnd) : wanted;
   if (notAfterMs > issuerEnd) {
     const detail = 'the CA certificate expires before the requested notAfter';
@@ -127,8 +126,8 @@ export function leafValidity(
 }
 
 /**
- * A serial number of 127 bits: a PRF over order and CSR, so that two nodes which issue for one
- * order number the certificate alike, and nobody else can foresee it.
+ * A 127-bit serial number from a PRF over the order and CSR, so that two nodes issuing for the same
+ * order pick the same serial and outsiders cannot predict it.
  */
 export function leafSerial(secret: Uint8Array, order: string, csrDer: Uint8Array): Uint8Array {
   const name = toUtf8(order);
@@ -139,7 +138,7 @@ export function leafSerial(secret: Uint8Array, order: string, csrDer: Uint8Array
   return positiveSerial(tag.subarray(0, 16));
 }
 
-/** 16 bytes made a serial number: the first bit cleared, and never zero. */
+/** Turns 16 bytes into a serial number: top bit cleared, and never zero. */
 export function positiveSerial(bytes: Uint8Array): Uint8Array {
   const serial = Uint8Array.from(bytes);
   serial[0]! &= 0x7f;
@@ -189,7 +188,7 @@ export function wholeSecond(unixMs: number): number {
   return Math.floor(unixMs / SECOND_MS) * SECOND_MS;
 }
 
-/** So much longer is a certificate that begins earlier than it was ordered, for a clock ahead of ours. */
+/** How far a certificate may be backdated to allow for clock skew, which adds to its lifetime. */
 export function leewayMs(validityMs: number): number {
   return 2 * graceOf(validityMs);
 }

@@ -1,7 +1,7 @@
-// What an operator signs with the key of the root: the next issuing certificate, for the same key or a
-// new one, and the next revocation list. The key of the root is needed for this moment only, and never
-// by a running server.
-// Invariant: what is signed here, succession.ts takes.
+// What an operator signs with the root key: the next issuing certificate, for the same key or a new
+// one, and the root's next CRL. The root key is needed only for this step, never by a running
+// server.
+// Invariant: succession.ts accepts everything signed here.
 
 import { toHex } from '../../core/lib/bytes.ts';
 import { CLOCK_GRACE_MS } from '../../core/lib/time.ts';
@@ -20,13 +20,13 @@ import { planIntermediate, planRoot, positiveSerial, wholeSecond } from './profi
 import { CRL_LABEL, signRootList } from './root-list.ts';
 import { type Succession, sealKey, succession } from './succession.ts';
 
-/** A CA as it stands, and the one above it, whose key is at hand. */
+/** The current CA, and its parent, whose key is available. */
 export interface Ceremony {
   readonly whole: Succession;
   readonly root: Issuer;
 }
 
-/** Opens a CA that is there, expired or not, with the key above it. Throws CaError. */
+/** Opens an existing CA, even an expired one, with its parent's key. Throws CaError. */
 export function beginCeremony(
   config: CaConfig,
   rootKeyFile: string,
@@ -52,8 +52,8 @@ export function beginCeremony(
 }
 
 /**
- * A root that would end before the next issuing certificate gets a new one too, for the same key and
- * name: whoever trusts the old one goes on until that ends. `pem` is undefined where it lasts.
+ * Renews the root, with the same key and name, if it would expire before the next issuing
+ * certificate. The old root works until it expires. `pem` is undefined if no renewal is needed.
  */
 export function renewRoot(
   { whole, root }: Ceremony,
@@ -80,7 +80,7 @@ export function renewRoot(
   return { ceremony: { whole: { ...whole, files }, root: next }, pem: toPem('CERTIFICATE', der) };
 }
 
-/** PEM of the next issuing certificate; with a new key, that too, sealed for the cluster. */
+/** The next issuing certificate in PEM, plus the new key, if any, sealed for the cluster. */
 export function signIssuer(
   { whole, root }: Ceremony,
   config: CaConfig,
@@ -89,7 +89,7 @@ export function signIssuer(
 ): { readonly pem: string; readonly key?: string; readonly notAfterMs: number } {
   const { issuer } = whole.files;
   const key = hasNewKey ? generateCaKey(config.keyType, door.random) : issuer.key;
-  // Orders under way may begin earlier than now: a renewed certificate covers them.
+  // Pending orders may have an earlier notBefore, which a renewed certificate must cover.
   const startMs = hasNewKey ? door.nowMs - CLOCK_GRACE_MS : issuer.certificate.notBeforeMs;
   const parts = {
     serial: positiveSerial(door.random(16)),
@@ -106,7 +106,7 @@ export function signIssuer(
   };
 }
 
-/** Serial numbers of all issuing certificates of a CA that are known here. */
+/** Serial numbers of all known issuing certificates of a CA. */
 export function issuerSerials(config: CaConfig, later: readonly LaterFile[]): readonly string[] {
   const first = loadIfPresent(caPaths(config))?.issuer.certificate;
   const since = later.flatMap(({ pem }) => certificatesIn(pem)).filter((one) => !isSelfIssued(one));
@@ -114,7 +114,7 @@ export function issuerSerials(config: CaConfig, later: readonly LaterFile[]): re
   return [...new Set(all.map(({ serial }) => serial))];
 }
 
-/** PEM of the next revocation list of the root, with these entries added. */
+/** The root's next CRL in PEM, with these entries added. */
 export function signList(
   { whole, root }: Ceremony,
   nowMs: number,
@@ -124,8 +124,8 @@ export function signList(
 }
 
 /**
- * Programs find an issuer by its name, and its revocation list speaks for all certificates of that name
- * (RFC 5280 §5): each key has one of its own, also the second of a day.
+ * Verifiers find an issuer by name, and a CRL covers all certificates issued under that name (RFC
+ * 5280 §5). So every key gets a unique name, even a second key on the same day.
  */
 function heirName(
   { organization, commonName }: CaConfig,

@@ -1,9 +1,9 @@
-// Who signs OCSP answers for a CA: a responder with a certificate of its own (RFC 6960 §4.2.2.2). Key
-// and certificate follow from the CA's key and the week, so that all nodes of a cluster have the same
-// ones and nothing has to be kept, replicated or renewed. They end with their week; nobody can revoke
-// them (id-pkix-ocsp-nocheck), and a stolen one is soon worth nothing.
-// A CA whose certificates allow no responder below it signs by itself.
-// Invariant: an answer ends before the certificate of who signed it.
+// The delegated OCSP responder of a CA (RFC 6960 §4.2.2.2). Its key and certificate are derived
+// from the CA key and the current week, so all nodes have the same ones and nothing needs to be
+// stored, replicated or renewed. They cannot be revoked (id-pkix-ocsp-nocheck), but they are
+// short-lived, which limits the damage of a theft. If its chain does not allow a delegated
+// responder, the CA signs responses itself.
+// Invariant: a response expires before its signer's certificate.
 
 import { createHmac } from 'node:crypto';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
@@ -26,18 +26,18 @@ import type { ChainLimits } from './chain-limits.ts';
 import { positiveSerial } from './profile.ts';
 
 const WEEK_MS = 7 * DAY_MS;
-/** No answer is valid for longer. */
+/** The maximum lifetime of a response. */
 export const MAX_ANSWER_MS: number = WEEK_MS;
 
-/** A signer, and in which week it signs, Unix ms. */
+/** A signer and the week in which it signs, in Unix ms. */
 export interface Responder extends OcspSigner {
-  /** The same, quicker, and another signature each time: for answers that nobody keeps. */
+  /** A faster, non-deterministic `sign`, for responses that are not cached. */
   readonly signOnce: OcspSigner['sign'];
   readonly sinceMs: number;
   readonly untilMs: number;
 }
 
-/** Who signs at a moment. */
+/** The responder for a given time. */
 export function responderAt(issuer: Issuer, limits: ChainLimits, nowMs: number): Responder {
   const week = Math.floor(nowMs / WEEK_MS);
   const isOwn = !limits.allowsPurpose('ocspSigning') || !limits.hasFreeSubject;
@@ -69,7 +69,7 @@ function certificateOf(
     issuer: certificate.subject,
     subject: encodeName({ commonName: 'OCSP responder' }),
     notBeforeMs: Math.max(week * WEEK_MS - CLOCK_GRACE_MS, certificate.notBeforeMs),
-    // What is signed at the end of the week is valid for a while.
+    // Must cover responses signed at the very end of the week.
     notAfterMs: Math.min((week + 1) * WEEK_MS + MAX_ANSWER_MS, certificate.notAfterMs),
     spki: publicKey.spki,
     extensions: [

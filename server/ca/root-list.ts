@@ -1,8 +1,8 @@
-// The revocation list of a root. It is made with the root, since only then its key is at hand for
-// sure, and lasts as long: programs that check the whole chain refuse everything once it is over.
-// It stands in the certificate file, so that it is wherever the CA is.
-// Invariant: each list has the entries of the one before, and a greater number.
-// Never here: lists of certificates for clients (server/node/crl-source.ts).
+// The root's CRL. It is created with the root, the only time that the root key is sure to be
+// available, and lasts as long, because verifiers that check the whole chain reject everything once
+// it expires. It is stored in the certificate file so that it travels with the CA.
+// Invariant: each CRL has all entries of the previous one, and a higher number.
+// Not here: CRLs of leaf certificates (server/node/crl-source.ts).
 
 import { CLOCK_GRACE_MS } from '../../core/lib/time.ts';
 import { fromPem } from '../../io/files/pem.ts';
@@ -15,7 +15,7 @@ import { wholeSecond } from './profile.ts';
 
 export const CRL_LABEL = 'X509 CRL';
 
-/** The next list of a root, DER. */
+/** The root's next CRL, as DER. */
 export function signRootList(
   root: Issuer,
   nowMs: number,
@@ -36,8 +36,8 @@ export function signRootList(
 }
 
 /**
- * Whether a list of a root takes the place of another. No entry is ever taken off, so the one with fewer
- * was signed where the other was not known, as on a host whose server did not run.
+ * Whether a root CRL supersedes another. Entries are never removed, so the one with fewer was
+ * signed without knowledge of the other, for example on a host whose server was down.
  */
 export function isNextList(list: RevocationList, before: RevocationList | undefined): boolean {
   if (before === undefined) return true;
@@ -45,7 +45,7 @@ export function isNextList(list: RevocationList, before: RevocationList | undefi
   return more > 0 || (more === 0 && list.number > before.number);
 }
 
-/** The newest list of this root in a PEM text; what is no list of it counts for nothing. */
+/** This root's newest CRL in a PEM text. Anything else in the text is ignored. */
 export function rootListIn(pem: string, root: Certificate): RevocationList | undefined {
   const lists = fromPem(pem).flatMap(({ label, der }) => {
     if (label !== CRL_LABEL) return [];

@@ -1,6 +1,6 @@
-// OCSP about issuing certificates, where the key of the root is at hand. The root signs a responder for
-// each week, as every CA does (responder.ts), and that one the answers.
-// Invariant: the key of the root is read when it signs a responder, and nothing keeps it.
+// OCSP for issuing certificates, if the root key is available. Like any CA, the root certifies a
+// weekly responder (responder.ts), which signs the responses.
+// Invariant: the root key is read only to certify a responder, and is not kept in memory.
 
 import { equalBytes } from '../../core/lib/bytes.ts';
 import { fromPem } from '../../io/files/pem.ts';
@@ -17,20 +17,20 @@ import { CaError } from './config.ts';
 import { type Responder, responderAt } from './responder.ts';
 
 export interface RootAuthority {
-  /** Id of the CA below it. */
+  /** Id of the subordinate CA. */
   readonly id: string;
   readonly certificate: Certificate;
   readonly publicKey: PublicKey;
-  /** Of the certificates that it has issued, by serial number, as far as they are known here. */
+  /** The status of the known certificates that it issued, by serial number. */
   readonly standings: ReadonlyMap<string, Standing>;
-  /** Undefined where the key of the root is not, or where it may have no responder. */
+  /** Undefined if the root key is unavailable or the root cannot delegate to a responder. */
   readonly responderAt: (nowMs: number) => Responder | undefined;
 }
 
-/** Where there was no key, the next look is after this. */
+/** How long to wait before looking for a missing key again. */
 const RETRY_MS = 60_000;
 
-/** The root above a CA; undefined where none is known, or others stand between. */
+/** A CA's root; undefined if it is unknown or is not the direct parent. */
 export function rootAbove(
   { id, issuer, heirs, rootPem, rootList }: OpenedCa,
   keyFile: string,
@@ -58,7 +58,7 @@ export function rootAbove(
       const root = keyIn(keyFile, certificate);
       const limits = chainLimits([certificate]);
       const next = root && responderAt(makeIssuer(root, certificate.der), limits, nowMs);
-      // One without a certificate would be the root itself.
+      // A responder without a certificate would be the root itself.
       if (next?.certificate !== undefined) return next;
       retryMs = performance.now() + RETRY_MS;
       return undefined;

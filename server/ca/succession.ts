@@ -1,8 +1,8 @@
-// What a CA is after operators have renewed it: its files, and what was signed for it later. A new
-// certificate for the same key takes the place of the old one, be it that of the root. A new key makes an heir: a CA of its own,
-// with its own lists, below the same root; the first key stays, since the secrets of a cluster hang on
-// it and lists for older certificates are signed with it.
-// Invariant: nothing counts that the certificate above has not signed.
+// The state of a CA after renewals: its files plus everything signed for it later. A new
+// certificate for the same key, including the root's, replaces the old one. A new key creates a
+// successor ("heir"): a separate CA with its own CRLs under the same root. The first key is kept,
+// because cluster secrets derive from it and it signs the CRLs for older certificates.
+// Invariant: anything not signed by the parent certificate is ignored.
 
 import { hash } from 'node:crypto';
 import { activationMs } from '../../core/ca/rollover.ts';
@@ -19,9 +19,9 @@ import type { CaFiles, LaterFile } from './maker.ts';
 import { isNextList, rootListIn } from './root-list.ts';
 
 export interface Heir {
-  /** Tells heirs of one CA apart. */
+  /** Distinguishes the successors of one CA. */
   readonly tag: string;
-  /** From when on it issues: by then every node has heard of it. */
+  /** When it starts to issue, which leaves time for it to reach every node. */
   readonly sinceMs: number;
   readonly files: CaFiles;
 }
@@ -53,13 +53,13 @@ export function succession(files: CaFiles, later: readonly LaterFile[]): Success
   return { files: { ...last, doubts }, heirs: withRoot };
 }
 
-/** The key of an heir, for a record that every node of the cluster can read. */
+/** Encrypts a successor's key for a replicated record; every node can decrypt it. */
 export function sealKey(first: CaKey, key: CaKey): string {
   const secret = deriveSecret(first, SECRET);
   return toBase64Url(seal(secret, contextOf(key.publicKey.spkiHash), toUtf8(key.toPem())));
 }
 
-/** Throws Refusal or DerError where the file cannot be read: anybody in the cluster can add one. */
+/** Throws Refusal or DerError if the file is malformed, since any node can add one. */
 function succeed(before: Succession, later: LaterFile): Succession {
   const { files, heirs } = before;
   const top = files.above.at(-1);
@@ -87,7 +87,7 @@ function succeed(before: Succession, later: LaterFile): Succession {
   return { files, heirs: [...heirs, heir] };
 }
 
-/** The issuer with another certificate for its key; the one that lasts longer counts. */
+/** The issuer with a new certificate for the same key. The later expiry wins. */
 function renewal(issuer: Issuer, certificate: Certificate): Issuer | undefined {
   const next = makeIssuer(issuer.key, certificate.der);
   if (!belongsTogether(next)) return undefined;

@@ -1,6 +1,6 @@
-// `akamu account list|show`, `akamu order list|show`, `akamu eab create|list`: who orders, what, and with
-// which key they came in.
-// Invariant: the secret of a key is printed once, when it is made.
+// `akamu account list|show`, `akamu order list|show` and `akamu eab create|list`: accounts, their
+// orders and their EAB keys.
+// Invariant: an EAB key's secret is printed only once, at creation.
 
 import { dayOf } from '../../io/printable.ts';
 import type { AccountDetails, AccountItem } from '../records/accounts.ts';
@@ -97,7 +97,7 @@ export function showOrder(values: OptionValues, context: Context): Promise<ExitC
         ['certificate', order.certificate],
         ...order.authorizations.map(({ name, state, challenges, failure: why }) => {
           const tried = Object.entries(challenges).map((each) => each.join(' '));
-          // What the order failed for stands above.
+          // The order's own failure is already shown above.
           const isSaid = why === null || why.detail === failure?.detail;
           const reason = isSaid ? '' : `; ${why.words}: ${why.detail}`;
           return ['validation', `${name} is ${state} (${tried.join(', ')})${reason}`] as const;

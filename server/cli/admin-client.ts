@@ -1,5 +1,5 @@
-// Asking the running server of this host, through the admin listener its configuration names.
-// Invariant: one bounded call; whatever goes wrong is a failure that names the fix.
+// The client for the admin API of a running server, by default the one in this host's config.
+// Invariant: each call is a single bounded request, and every failure names the fix.
 
 import { request } from 'node:http';
 import { type RequestOptions, request as requestTls } from 'node:https';
@@ -19,12 +19,12 @@ const MAX_BYTES = 16 * 1024 * 1024;
 const UNKNOWN =
   'the server does not support this command; it may be an older akamu or another program';
 
-/** Why there is no answer; the message names the fix. */
+/** A failed admin request. The message names the fix. */
 export class AdminFailure extends OperatorError {
   override readonly name = 'AdminFailure';
-  /** True when nobody listens there: the server does not run. */
+  /** True if nothing is listening, which means that the server is not running. */
   readonly isDown: boolean;
-  /** What the server answered, when it refused, and with which status. */
+  /** The body and status of the server's error response. */
   readonly answer: unknown;
   readonly status: number | undefined;
 
@@ -39,10 +39,10 @@ export class AdminFailure extends OperatorError {
   }
 }
 
-/** The configuration of a server; with where else to ask, and as whom. */
+/** A server's configuration, optionally with a remote URL and credentials. */
 export type AskedServer = Config & { readonly remote?: Remote };
 
-/** The JSON the admin listener answers with. Rejects with an AdminFailure. */
+/** Calls the admin API and returns its JSON response. Rejects with an AdminFailure. */
 export async function askAdmin(
   server: AskedServer,
   method: Method,
@@ -58,7 +58,7 @@ export async function askAdmin(
   throw new AdminFailure(`${nameOf(server)}: ${reason}`, { answer: json, status });
 }
 
-/** Rejects, with the reason of the server, when whoever asks may not do it. Nothing is done. */
+/** Checks authorization without acting. Rejects with the server's reason if it is denied. */
 export async function requireAllowed(
   server: AskedServer,
   method: Method,
@@ -67,13 +67,13 @@ export async function requireAllowed(
   try {
     await askAdmin(server, method, `${path}?${TRIAL}`);
   } catch (error) {
-    // Older servers look at the role first, and then do not know what this asks for.
+    // Older servers check the role first, and then reject the request as unknown.
     const isOlder = error instanceof AdminFailure && [400, 404].includes(error.status ?? 0);
     if (!isOlder) throw error;
   }
 }
 
-/** The same as text, whatever the status. */
+/** Like `askAdmin`, but returns the response as text, whatever its status. */
 export function callAdmin(
   server: AskedServer,
   method: Method,
@@ -89,7 +89,7 @@ export function callAdmin(
     };
     const headers = {
       'Content-Type': 'application/json',
-      // Node leaves it out with some methods, and the body is taken for another request.
+      // Node omits it for some methods, and the body is then parsed as another request.
       'Content-Length': Buffer.byteLength(body),
       ...more,
     };
@@ -118,14 +118,14 @@ export function callAdmin(
   });
 }
 
-/** Who asks: an operator by his token, or whoever can read the key of the CA on this host. */
+/** Authenticates with an operator's token, or by proving access to this host's CA key. */
 async function credentials(
   server: AskedServer,
   said: { readonly method: string; readonly target: string; readonly body: string },
 ): Promise<Headers> {
   const { token } = server.remote ?? {};
   if (token !== undefined) return { Authorization: `Bearer ${token}` };
-  // Loaded here: what reads keys takes longer to load than the commands that need none.
+  // Imported lazily: the key code takes longer to load than simple commands take to run.
   const { proofFor } = await import('./host-key.ts');
   const proof = proofFor(server, said);
   return proof === undefined ? {} : { Authorization: proof };
@@ -141,7 +141,7 @@ function placeOf(url: URL, root: string | undefined): RequestOptions {
   return { host, port, ...(root !== undefined && { ca: root }) };
 }
 
-/** Why a node of another host was not reached. */
+/** Explains why a remote node could not be reached. */
 function astray(url: URL, { code = '', message }: NodeJS.ErrnoException): AdminFailure {
   const isUnknown = /^(?:UNABLE_TO|SELF_SIGNED|DEPTH_ZERO)/.test(code);
   const fix = 'pass the root CA certificate with --root-file FILE (download it from /ca/root)';
@@ -157,7 +157,7 @@ const DISTANT_FAULTS: { readonly [code: string]: string } = {
   EAI_AGAIN: 'temporary DNS failure',
 };
 
-/** Where to connect for an address to listen on: one that means all means this host. */
+/** The address to connect to for a listen address. A wildcard means this host. */
 function target(listenAddr: string): { socketPath: string } | { host: string; port: number } {
   const address = parseListenAddress(listenAddr);
   if (address === undefined) throw new AdminFailure(`"${listenAddr}" is not a valid address`);
@@ -190,7 +190,7 @@ const FAULTS: { readonly [code: string]: string } = {
   ECONNRESET: 'connection reset; check whether another program is using this address',
 };
 
-/** What a refusal says: what is wrong, and what to do. */
+/** The problem and the suggested fix in an error response. */
 function reasonIn(json: unknown): string | undefined {
   if (typeof json !== 'object' || json === null || !('error' in json)) return undefined;
   // The server's advice is about URLs. The caller explains this one in terms of commands.

@@ -1,6 +1,6 @@
-// `akamu audit`: who did what, on all nodes; and whether anybody has changed or removed a line since.
-// Invariant: chains are checked here, on what is stored, and not by the node that is asked.
-// Never here: what gets into the log (server/node/audit-log.ts).
+// `akamu audit`: shows the audit log of all nodes, and verifies that no line was changed or
+// removed. Invariant: hash chains are verified here, from the stored lines, not by the queried
+// node. Not here: which events are logged (server/node/audit-log.ts).
 
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -26,12 +26,12 @@ interface Stored {
   readonly next: number | null;
 }
 
-/** What became of a chain. */
+/** The result of verifying one chain. */
 interface Verdict {
   readonly node: string;
   readonly first: number;
   readonly last: number;
-  /** Of the last line; noted elsewhere, it proves later that nothing before it was changed. */
+  /** The last line's hash. If kept elsewhere, it later proves that earlier lines are unchanged. */
   readonly hash: string;
   readonly faults: readonly string[];
 }
@@ -70,7 +70,7 @@ export function showAudit(values: OptionValues, context: Context): Promise<ExitC
   });
 }
 
-/** Exits with 1 when a chain is broken. No server is asked about a file. */
+/** Exits with 1 if a chain is broken. Verifying a file needs no server. */
 export async function verifyAudit(values: OptionValues, context: Context): Promise<ExitCode> {
   const file = textOption(values, 'file');
   if (file !== undefined) {
@@ -100,7 +100,7 @@ function tell(
   return verdicts.every(({ faults }) => faults.length === 0) ? EXIT.ok : EXIT.failure;
 }
 
-/** As long as it is: readTextFile is for what people write. */
+/** Reads a file of any size; readTextFile is meant for small, handwritten files. */
 function readLines(file: string): string {
   try {
     return readFileSync(file, 'utf8');
@@ -121,12 +121,12 @@ async function chainsOf(config: AskedServer): Promise<readonly string[]> {
   return chains.map(({ node }) => node);
 }
 
-/** Lines show the beginning of an id only. */
+/** Expands an id prefix, since the listing shows only prefixes. */
 async function wholeId(config: AskedServer, beginning: string): Promise<string> {
   const chains = await chainsOf(config);
   const begun = chains.filter((node) => node.startsWith(beginning));
   const [first = beginning] = begun;
-  // What clients bring about is in a chain of its own, which begins with the same id.
+  // Client events have a separate chain, whose name starts with the same id.
   if (begun.every((node) => node.startsWith(first))) return first;
   throw new AdminFailure(`more than one node ID starts with "${beginning}"; give more of the ID`);
 }
@@ -138,7 +138,7 @@ async function ofNode(config: AskedServer, node: string): Promise<Verdict> {
     const path: string = `/admin/audit/chains/${encodeURIComponent(node)}?page=${next}`;
     const answer: Stored = read<Stored>(await askAdmin(config, 'GET', path), 'pages');
     for (const page of answer.pages) {
-      // The oldest that is left follows a line that nobody has any more.
+      // The oldest remaining line follows one that no node still has.
       if (first !== undefined && page.first !== last + 1) {
         faults.push(`lines ${last + 1} to ${page.first - 1} are missing`);
       } else if (first !== undefined && page.before !== hash) {
@@ -158,8 +158,8 @@ async function ofNode(config: AskedServer, node: string): Promise<Verdict> {
 }
 
 /**
- * What [server] audit_log_file holds; a file that was cut off at its beginning begins later. After a crash some
- * lines stand there twice.
+ * Verifies a [server] audit_log_file. Its oldest lines may have been removed, and a crash can leave
+ * duplicate lines.
  */
 function ofFile(text: string): readonly Verdict[] {
   const verdicts = new Map<string, Verdict>();

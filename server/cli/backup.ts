@@ -1,5 +1,5 @@
-// `akamu backup` and `akamu restore`. Invariant: no file that is there is replaced unless --force is
-// given. Never here: what is saved (server/node/backup.ts).
+// `akamu backup` and `akamu restore`. Invariant: no existing file is overwritten without --force.
+// Not here: the contents of a backup (server/node/backup.ts).
 
 import { existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -44,7 +44,7 @@ export async function restoreBackup(values: OptionValues, context: Context): Pro
   });
 }
 
-/** Runs with the configuration of the node of this host. No server is asked. */
+/** Runs with the local node's configuration, without contacting a server. */
 function withNode(
   ...[command, values, context, run]: Parameters<typeof withConfig>
 ): Promise<ExitCode> {
@@ -59,7 +59,7 @@ function requirePlace(file: string, isForced: boolean): void {
     throw new OperatorError(`the directory for ${file} does not exist; create it first`);
   }
   if (there === undefined) return;
-  // A device would be replaced as well, and be a device no more.
+  // Otherwise a device file would be replaced by a regular file.
   if (!there.isFile())
     throw new OperatorError(`${file} is not a regular file; choose another name`);
   if (isForced) return;
@@ -76,7 +76,7 @@ function requireLength(passphrase: string): void {
   );
 }
 
-/** The first line of the file, as editors and `echo` leave it. */
+/** The first line of the file, without the newline that editors and `echo` add. */
 function passphraseOf(values: OptionValues): string | undefined {
   const file = textOption(values, 'ca-files');
   if (file === undefined) return undefined;

@@ -1,6 +1,6 @@
-// `akamu revoke`, `akamu account deactivate`, `akamu eab revoke`: what an operator wants of the CA.
-// Invariant: what is wrong with the words is said before the server is asked; to say it again is no
-// failure. Never here: what it does to records (core/acme/commands.ts).
+// `akamu revoke`, `akamu account deactivate` and `akamu eab revoke`. Invariant: arguments are
+// validated before the server is called, and repeating a command is not an error. Not here: the
+// effect on records (core/acme/commands.ts).
 
 import { nearest } from '../../core/lib/suggest.ts';
 import { REVOCATION_REASONS, reasonName } from '../../core/object/revocation-reason.ts';
@@ -31,10 +31,9 @@ interface Withdrawn {
 
 const REASON_NAMES = Object.keys(REVOCATION_REASONS);
 const MAX_SERIAL_BYTES = 20;
-/** Those of this CA have 32; fewer are missing when they begin with zeros. */
+/** This CA's serial numbers have 32 digits, or fewer if leading zeros were dropped. */
 const MIN_WHOLE_DIGITS = 28;
 
-/** Revokes a certificate. */
 export async function revokeCertificate(values: OptionValues, context: Context): Promise<ExitCode> {
   const text = textOption(values, 'SERIAL')!;
   const given = serialOf(text);
@@ -73,7 +72,7 @@ export async function deactivateAccount(values: OptionValues, context: Context):
   });
 }
 
-/** Withdraws an external account key. */
+/** Revokes an EAB key. */
 export async function revokeKey(values: OptionValues, context: Context): Promise<ExitCode> {
   const kid = textOption(values, 'KID')!;
   return withConfig('akamu eab revoke', values, context, async (config) => {
@@ -87,7 +86,7 @@ export async function revokeKey(values: OptionValues, context: Context): Promise
   });
 }
 
-/** As records have it: lower case, whole bytes, no zeros in front; undefined when it is none. */
+/** A serial number as stored: lower case, whole bytes, no leading zeros. Undefined if invalid. */
 export function serialOf(text: string): string | undefined {
   const digits = digitsOf(text);
   if (!/^[0-9a-f]+$/.test(digits)) return undefined;
@@ -96,7 +95,7 @@ export function serialOf(text: string): string | undefined {
   return serial.length <= 2 * MAX_SERIAL_BYTES ? serial : undefined;
 }
 
-/** Without what programs write around and between them. */
+/** Strips the prefixes and separators that tools add to serial numbers. */
 export function digitsOf(text: string): string {
   return text
     .replace(/^(?:serial=|0x)/i, '')
@@ -104,7 +103,7 @@ export function digitsOf(text: string): string {
     .toLowerCase();
 }
 
-/** The code of a reason by its name or number, or what is wrong with it. */
+/** The code for a revocation reason given by name or number, or an error message. */
 export function reasonOf(text: string): number | string {
   const lower = text.toLowerCase();
   const found = Object.entries(REVOCATION_REASONS).find(([name, code]) => {
@@ -136,7 +135,7 @@ function withdrawnText({ kid, usedBy, changed }: Withdrawn): string {
   return `EAB key ${kid} is revoked${already(changed)}${user}\n`;
 }
 
-/** The end of the sentence. */
+/** The suffix of the result message. */
 function already(changed: boolean): string {
   return changed ? '\n' : ' (no change)\n';
 }

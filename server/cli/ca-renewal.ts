@@ -1,6 +1,6 @@
-// `akamu ca renew` and `akamu ca root-list`: what needs the key of the root, signed here and handed to
-// the running server, which tells all other nodes.
-// Invariant: the key of the root never leaves this process.
+// `akamu ca renew` and `akamu ca root-list`: signs locally with the root key and sends the result
+// to the running server, which replicates it to the other nodes.
+// Invariant: the root key never leaves this process.
 
 import { randomBytes } from 'node:crypto';
 import { equalBytes } from '../../core/lib/bytes.ts';
@@ -33,13 +33,13 @@ interface Renewed {
   /** Unix ms. */
   readonly notAfterMs: number;
   readonly hasNewKey: boolean;
-  /** Given: the root has a new certificate as well, and the one before ends at this moment. */
+  /** Set if the root was renewed too: when its previous certificate expires. */
   readonly rootUntilMs?: number;
-  /** Where it was put, since no server runs. */
+  /** The file that it was written to, if no server is running. */
   readonly file?: string;
 }
 
-/** Signs the next issuing certificate, and the next one of the root where that would end first. */
+/** Signs the next issuing certificate, and renews the root too if it would expire first. */
 export function renewCa(values: OptionValues, context: Context): Promise<ExitCode> {
   return withCa('akamu ca renew', values, context, async (setting) => {
     const { config, ca, isDown } = setting;
@@ -69,13 +69,13 @@ export function renewCa(values: OptionValues, context: Context): Promise<ExitCod
   });
 }
 
-/** Several CAs may have their files in one folder, and the root there is not that of each. */
+/** Several CAs may share a folder, so the root file there may belong to another one. */
 function hasKeyOf(rootCert: string, { certificate }: Issuer): boolean {
   const there = readCertFile('root certificate file', rootCert)?.certificates ?? [];
   return there.some(({ spki }) => equalBytes(spki, certificate.spki));
 }
 
-/** A new key has a list of its own, which somebody has to serve. */
+/** A new key has its own CRL, which must be served somewhere. */
 function requireHeirs({ crlUrl, heirAddresses }: PlainCaConfig, isDown: boolean): void {
   if (isDown) {
     throw new AdminFailure('--new-key needs a running server; start it first');
@@ -87,7 +87,7 @@ function requireHeirs({ crlUrl, heirAddresses }: PlainCaConfig, isDown: boolean)
   );
 }
 
-/** Puts the new certificate where the next start finds it; the name of the file. */
+/** Writes the new certificate where the next start will find it, and returns the path. */
 function writeFiles(plain: PlainCaConfig, ceremony: Ceremony, pem: string, list: string): string {
   const { cert, key } = caPaths(plain);
   const { issuer, above } = ceremony.whole.files;
@@ -97,7 +97,7 @@ function writeFiles(plain: PlainCaConfig, ceremony: Ceremony, pem: string, list:
   return cert;
 }
 
-/** Signs the next revocation list of the root. */
+/** Signs the root's next CRL. */
 export function renewRootList(values: OptionValues, context: Context): Promise<ExitCode> {
   const command = 'akamu ca root-list';
   return withCa(command, values, context, async ({ config, ca, ceremony, isDown, issuers }) => {
@@ -123,7 +123,7 @@ export function renewRootList(values: OptionValues, context: Context): Promise<E
       return `published a new root CRL for CA ${answer.ca}; revoked: ${what}\n`;
     });
     if (serial === undefined || issuers.includes(serial)) return;
-    // It may be that of another CA below the same root, which nobody here knows.
+    // The serial may belong to another CA under the same root that this node does not know.
     const own = issuers.join(', ');
     context.tell(
       `warning: ${serial} is not an intermediate certificate of CA ${ca.id}, which has: ${own}\n`,
@@ -135,9 +135,9 @@ interface Setting {
   readonly config: Config;
   readonly ca: CaConfig;
   readonly ceremony: Ceremony;
-  /** No server runs. */
+  /** True if no server is running. */
   readonly isDown: boolean;
-  /** Serial numbers of the issuing certificates of the CA that are known. */
+  /** Serial numbers of the CA's known issuing certificates. */
   readonly issuers: readonly string[];
 }
 
@@ -165,7 +165,7 @@ function withCa(
   });
 }
 
-/** What was signed before; undefined when no server runs. */
+/** Previously signed certificates and CRLs; undefined if no server is running. */
 async function laterFiles(config: Config, { id }: CaConfig): Promise<LaterFile[] | undefined> {
   try {
     const answer = await askAdmin(config, 'GET', `/admin/ca/${encodeURIComponent(id)}/files`);

@@ -1,6 +1,6 @@
-// `akamu cert …`: finds, shows and revokes certificates, also many at once.
-// Invariant: what is revoked is exactly what was shown before and agreed to.
-// Never here: what finds them (server/records).
+// `akamu cert …`: finds, shows and revokes certificates, singly or in bulk.
+// Invariant: exactly the certificates that were shown and confirmed are revoked.
+// Not here: the search itself (server/records).
 
 import { counted, DAY_MS } from '../../core/lib/time.ts';
 import { dayOf, firstOf, printableData, wrap } from '../../io/printable.ts';
@@ -27,7 +27,7 @@ import { WIDTH } from './layout.ts';
 import { read, show, withConfig } from './server-command.ts';
 
 const TITLES = ['SERIAL', 'EXPIRES', 'STATE', 'NAMES'];
-/** More would be a decision about the CA, and not about certificates. */
+/** Revoking more than this calls for a decision about the CA itself. */
 const MAX_REVOKED = 10_000;
 const PREVIEW = 20;
 const AT_ONCE = 8;
@@ -60,7 +60,7 @@ export async function showCertificate(values: OptionValues, context: Context): P
   });
 }
 
-/** Revokes all that the options find, once somebody has seen them and agreed. */
+/** Revokes all matching certificates, after a preview and confirmation. */
 export async function revokeCertificates(
   values: OptionValues,
   context: Context,
@@ -132,14 +132,14 @@ async function revokeFound(
   return failed.length === 0;
 }
 
-/** Shows what is about to change: the first of many. */
+/** Shows the first few of the affected certificates. */
 export function preview(context: Context, items: readonly CertificateItem[]): void {
   const shown = table([TITLES, ...printableData(items.slice(0, PREVIEW)).map(rowOf)]);
   const rest = items.length > PREVIEW ? [`and ${items.length - PREVIEW} more`] : [];
   context.tell(`${[...shown, ...rest].join('\n')}\n`);
 }
 
-/** Whether somebody wants it; `otherwise` is said where not. */
+/** Asks for confirmation, and prints `otherwise` if it is not given. */
 export async function isAgreed(
   values: OptionValues,
   context: Context,
@@ -154,14 +154,14 @@ export async function isAgreed(
   const answer = await context.ask(wrap(question, WIDTH).join('\n'));
   const word = answer?.trim().toLowerCase() ?? '';
   if (word === 'yes') return true;
-  // Who means it is not left to wonder why nothing came of it.
+  // Explain why nothing happened, in case the user meant to confirm.
   context.tell(
     word === 'y' ? `${otherwise}: type the full word "yes" to confirm\n` : `${otherwise}\n`,
   );
   return false;
 }
 
-/** What the options ask for, or what is wrong with them. */
+/** The query for these options, or an error message. */
 export function queryOf(values: OptionValues): Query | string {
   const within = textOption(values, 'within');
   const days = within === undefined || /^\d{1,5}$/.test(within) ? Number(within) : undefined;
@@ -189,7 +189,7 @@ export function queryOf(values: OptionValues): Query | string {
   };
 }
 
-/** The digits of a serial number, or of its beginning, however a program writes them. */
+/** The digits of a serial number or a prefix of one, in any common notation. */
 function beginningOf(text: string): string | undefined {
   const digits = digitsOf(text).replace(/^(?:00)+(?=..)/, '');
   return /^[0-9a-f]{1,40}$/.test(digits) ? digits : undefined;
@@ -216,6 +216,6 @@ function textOf(certificate: CertificateDetails): string {
     ['profile', profile],
     ['key', key],
   ]);
-  // What is made printable has no line breaks, and PEM has nothing else that was not.
+  // Sanitizing replaced the line breaks, which are the only control characters in PEM.
   return `${head}\n${pem.replaceAll('\uFFFD', '\n')}`;
 }

@@ -1,6 +1,6 @@
-// `akamu cluster status`: the cluster as the node of this host sees it, for people and programs.
-// Invariant: it only asks; what it was not told it does not claim. Never here: the cluster's rules
-// (core/cluster/commands.ts says what the answer holds).
+// `akamu cluster status`: the local node's view of the cluster, as text or JSON.
+// Invariant: it is read-only and reports only what the server returned.
+// Not here: the cluster's rules (core/cluster/commands.ts defines the response).
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Config } from '../../io/config/index.ts';
@@ -9,7 +9,7 @@ import { type Context, EXIT, type ExitCode, type OptionValues } from './command.
 import { columns, definitions, type Paint, painter } from './layout.ts';
 import { read, show, withConfig } from './server-command.ts';
 
-/** What `GET /admin/gossip/status` answers, as far as it is shown. */
+/** The displayed part of the response to `GET /admin/gossip/status`. */
 export interface ClusterStatus {
   readonly node: string;
   readonly url: string;
@@ -18,9 +18,9 @@ export interface ClusterStatus {
   readonly reason: string | null;
   readonly position: number;
   readonly members: readonly MemberStatus[];
-  /** Configured URLs at which no node has been met, and that no member has. */
+  /** Configured peer URLs that have not been reached and belong to no member. */
   readonly strangers: readonly string[];
-  /** By URL, why the node there is not talked to; older servers do not say it. */
+  /** Why this node does not sync with a peer, by URL. Older servers omit it. */
   readonly reasons?: { readonly [url: string]: string };
   readonly removed: readonly string[];
   readonly leases: number;
@@ -30,14 +30,14 @@ export interface ClusterStatus {
 interface MemberStatus {
   readonly node: string;
   readonly url: string;
-  /** Null while it has not been heard of since the start. */
+  /** Null if there has been no contact since startup. */
   readonly reachable: boolean | null;
   readonly lastExchangeMs: number | null;
-  /** Events it lacks, and events it has that the asked node lacks. */
+  /** Replication lag: events that the peer lacks, and events that the queried node lacks. */
   readonly lagEvents: { readonly there: number; readonly here: number } | null;
   readonly digest: 'equal' | 'different' | 'unknown';
   readonly incarnation: string | null;
-  /** How far its clock is ahead; null while that is not known. */
+  /** How far its clock is ahead; null if unknown. */
   readonly clockSkewSecs: number | null;
 }
 
@@ -61,7 +61,7 @@ export async function showStatus(values: OptionValues, context: Context): Promis
   return code === EXIT.ok && !isWell ? EXIT.failure : code;
 }
 
-/** Shows it once; whether all is well. */
+/** Prints the status once and returns whether the cluster is healthy. */
 async function showOnce(
   config: Config,
   values: OptionValues,
@@ -72,7 +72,7 @@ async function showOnce(
   try {
     status = read<ClusterStatus>(await askAdmin(config, 'GET', '/admin/gossip/status'), 'members');
   } catch (error) {
-    // A node that is being restarted is just what one watches for.
+    // Keep watching: a node's restart is a typical reason to watch.
     if (isFirst || !(error instanceof AdminFailure)) throw error;
     context.tell(`akamu cluster status: ${error.message}\n`);
     return false;
@@ -82,7 +82,7 @@ async function showOnce(
   return isHealthy(status);
 }
 
-/** Every node known or configured answers, and none has another state at the same place. */
+/** Whether every known or configured node is reachable and no replica has diverged. */
 export function isHealthy({ ready, strangers, members, reasons, url }: ClusterStatus): boolean {
   const isFound = reasons?.[url] === undefined;
   return ready && isFound && strangers.length === 0 && members.every(isFine);
@@ -92,7 +92,7 @@ function isFine({ reachable, digest }: MemberStatus): boolean {
   return reachable === true && digest !== 'different';
 }
 
-/** The status for people: of each node who and where it is, and below that how it stands. */
+/** The status as text: each node's id and URL, with its state below. */
 export function statusPage(status: ClusterStatus, paint: Paint): string {
   const { node, url, incarnation, ready, reason, position, leases, redemptions } = status;
   const { reasons = {}, strangers } = status;

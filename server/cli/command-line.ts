@@ -1,8 +1,8 @@
-// Parses a command line against a table of commands. Options may stand anywhere, also before the
-// command; `--` ends them. Not util.parseArgs, which knows neither commands nor ids that begin with a
+// Parses a command line against a table of commands. Options may appear anywhere, even before the
+// command; `--` ends them. util.parseArgs supports neither subcommands nor ids that start with a
 // dash.
-// Invariant: pure; every argument is accounted for, and a mistake names the argument, the nearest
-// right one, and the help to read.
+// Invariant: pure; every argument is accounted for, and an error names the argument, the closest
+// valid one, and the help to read.
 
 import { ownValue } from '../../core/lib/json.ts';
 import { nearest } from '../../core/lib/suggest.ts';
@@ -10,7 +10,7 @@ import { quote } from '../../io/config/error.ts';
 import type { Command, Option, OptionValues } from './command.ts';
 
 export type CommandLine =
-  /** `rest`: what stands behind a command that reads its arguments itself. */
+  /** `rest`: the remaining arguments, for a command that parses its own. */
   | {
       readonly kind: 'run';
       readonly command: Command;
@@ -24,22 +24,22 @@ export type CommandLine =
       readonly kind: 'mistake';
       readonly message: string;
       readonly words: readonly string[];
-      /** Whether the message names what was probably meant. */
+      /** Whether the message includes a suggestion. */
       readonly isGuessed: boolean;
     };
 
 const HELP: Option = { name: 'help', short: 'h', doc: 'Show this help.' };
 const VERSION: Option = { name: 'version', short: 'V', doc: 'Show the version.' };
 
-/** Also what word processors make of them. */
+/** Includes the dashes that word processors substitute. */
 const DASHES = /^[-\u2013\u2014]+/;
 
-/** Ids that Akamu makes are base64url, so one in 64 begins like an option. No option is this long. */
+/** Akamu's ids are base64url, so one in 64 starts with a dash. No option is this long. */
 const MADE_ID = /^[\w-]{22,}$/;
-/** Those of binding keys are no longer than options. */
+/** EAB key ids are short enough to be mistaken for options. */
 const MADE_KID = /^[\w-]{12}$/;
 
-/** Options every level has. */
+/** Options accepted at every level. */
 export const GLOBAL_OPTIONS: readonly Option[] = [HELP, VERSION];
 
 export function parseCommandLine(
@@ -67,7 +67,7 @@ export function following(
   return [...new Set(next)];
 }
 
-/** The command that is called by exactly these words. */
+/** The command with exactly these words. */
 export function commandOf(
   words: readonly string[],
   commands: readonly Command[],
@@ -78,7 +78,7 @@ export function commandOf(
 class Misuse extends Error {
   readonly isGuessed: boolean;
 
-  /** `close`: what was probably meant, if anything was. */
+  /** `close`: the suggested correction, if any. */
   constructor(message: string, close?: string) {
     super(close === undefined ? message : `${message}; did you mean ${quote(close)}?`);
     this.isGuessed = close !== undefined;
@@ -121,7 +121,7 @@ class Reader {
     return MADE_KID.test(argument) && nearest(argument, options) === undefined;
   }
 
-  /** Whether an argument is still to come, which may begin with any character but a dash. */
+  /** Whether a positional argument is still expected. */
   #isWanted(): boolean {
     const wanted = this.#command?.argument?.name;
     return wanted !== undefined && !this.#values.has(wanted);
@@ -143,7 +143,9 @@ class Reader {
     this.#command = commandOf(words, this.#commands);
   }
 
-  /** The command that ends with a word which came first, as in `list cert`, or that alone ends so. */
+  /**
+   * Suggests a command for swapped words, as in `list cert`, or the only one with this last word.
+   */
   #turnedRound(last: string, first: string | undefined): string | undefined {
     if (this.words.length > 0) return undefined;
     const ending = this.#commands.filter(({ words }) => words.length > 1 && words.at(-1) === last);
@@ -168,7 +170,7 @@ class Reader {
     this.#values.set(wanted.name, argument);
   }
 
-  /** How many of the next arguments were the value. */
+  /** Returns how many following arguments were consumed as the value. */
   #takeOption(argument: string, next: string | undefined): 0 | 1 {
     const [, spelled = argument, inline] = /^(--?[^=]*)=([\s\S]*)$/.exec(argument) ?? [];
     const option = this.#options().find((each) => isSpelled(each, spelled));
@@ -193,13 +195,13 @@ class Reader {
     return inline === undefined ? 1 : 0;
   }
 
-  /** Whether what stands in a value's place is rather the next option. */
+  /** Whether the supposed value is more likely the next option. */
   #looksForgotten(value: string): boolean {
     if (MADE_ID.test(value)) return false;
     return value.startsWith('--') || this.#options().some((option) => isSpelled(option, value));
   }
 
-  /** Before the command is known, those of all. */
+  /** The options of all commands, until the command is known. */
   #options(): readonly Option[] {
     const commands = this.#command === undefined ? this.#commands : [this.#command];
     return [...commands.flatMap(({ options }) => options), ...GLOBAL_OPTIONS];
@@ -239,7 +241,7 @@ class Reader {
     return { kind: 'run', command, values: this.#values, rest: [] };
   }
 
-  /** Options that stood before the command may be another's. */
+  /** Options given before the command may belong to a different command. */
   #refuseForeign({ argument, options }: Command): void {
     for (const name of this.#values.keys()) {
       if (name === argument?.name || options.some((option) => option.name === name)) continue;
@@ -253,7 +255,7 @@ function isSpelled({ name, short }: Option, spelled: string): boolean {
   return spelled === `--${name}` || (short !== undefined && spelled === `-${short}`);
 }
 
-/** How values look that cannot be taken for others, by what the help calls them. */
+/** Patterns for values with a recognizable shape, by their placeholder in the help. */
 const SHAPES: { readonly [value: string]: RegExp } = {
   FILE: /[./]/,
   URL: /^https?:/,
@@ -262,7 +264,7 @@ const SHAPES: { readonly [value: string]: RegExp } = {
 /** Values that can be any word. */
 const WORDS: ReadonlySet<string | undefined> = new Set(['NAME', 'TEXT', 'WORDS', 'KID', 'ID']);
 
-/** The option whose value an argument probably is that stands alone. */
+/** The option that a stray argument was probably meant for. */
 function optionFor(
   argument: string,
   options: readonly Option[],

@@ -1,26 +1,26 @@
-// What a command of `akamu` is. The table of them is commands.ts; the parser, the help and the
-// dispatcher read the table and nothing else.
-// Invariant: a handler talks to the outside only through its `Context`, and answers an exit code.
+// The type of an `akamu` command. The parser, the help and the dispatcher are all driven by the
+// table in commands.ts.
+// Invariant: a handler does I/O only through its `Context`, and returns an exit code.
 
 import type { Config, LoadResult } from '../../io/config/index.ts';
 import type { Log } from '../../io/log.ts';
 import type { Ask } from './terminal.ts';
 
-/** What a script can rely on. The simulator has codes of its own. */
+/** Exit codes that scripts can rely on. The simulator has its own. */
 export const EXIT = { ok: 0, failure: 1, usage: 2 } as const;
 export type ExitCode = number;
 
 export interface Option {
   readonly name: string;
   readonly short?: string;
-  /** What the value is called in the help; an option without one is a flag. FILE is completed. */
+  /** The value's placeholder in the help; absent for flags. Shells complete FILE as a path. */
   readonly value?: string;
-  /** Values that a shell offers; what is taken is for the command to say. */
+  /** Values for shell completion. The command does its own validation. */
   readonly choices?: readonly string[];
   readonly doc: string;
 }
 
-/** The one thing a command is about; it has to be given. */
+/** A command's single, required positional argument. */
 export interface Argument {
   /** In capitals, as the help shows it. */
   readonly name: string;
@@ -28,21 +28,21 @@ export interface Argument {
   readonly doc: string;
 }
 
-/** Values by option name; a flag that was given is `true`; the argument under its name. */
+/** Values by option name. A flag is `true`, and the positional argument is under its own name. */
 export type OptionValues = ReadonlyMap<string, string | true>;
 
 export interface Command {
-  /** The words that call it: `['config', 'check']`. */
+  /** The command's name, such as `['config', 'check']`. */
   readonly words: readonly string[];
   /** One line, for the list of commands. */
   readonly summary: string;
-  /** More, for the help of the command itself. */
+  /** Further text for the command's own help. */
   readonly details: readonly string[];
   readonly argument?: Argument;
   readonly options: readonly Option[];
-  /** All that stands behind its words is its own to read, `--help` included. */
+  /** The command parses its own arguments, including `--help`. */
   readonly readsItself?: true;
-  /** `rest`: what it reads itself. */
+  /** `rest`: the arguments that the command parses itself. */
   readonly run: (
     values: OptionValues,
     context: Context,
@@ -50,10 +50,10 @@ export interface Command {
   ) => Promise<ExitCode>;
 }
 
-/** The simulator, which is loaded only when somebody wants it. */
+/** The simulator, which is loaded on demand. */
 export interface Simulator {
   readonly options: readonly Option[];
-  /** Runs it and answers its exit code. */
+  /** Runs it and returns its exit code. */
   readonly run: (args: readonly string[]) => Promise<number>;
 }
 
@@ -63,15 +63,15 @@ export interface Context {
   readonly print: (text: string) => void;
   /** Progress and errors, for people. */
   readonly tell: (text: string) => void;
-  /** Absent where nobody can answer. */
+  /** Absent if the session is not interactive. */
   readonly ask?: Ask | undefined;
-  /** Whether `print` and `tell` reach a terminal that wants colours. */
+  /** Whether `print` and `tell` write to a terminal with colours enabled. */
   readonly hasColors: { readonly print: boolean; readonly tell: boolean };
-  /** Whether somebody looks at what is printed: programs such as `grep` want one line for one thing. */
+  /** Whether stdout is a terminal. Tools such as `grep` need one unwrapped line per item. */
   readonly isTerminal: boolean;
-  /** False once whoever read what is printed has gone, as `head` does. */
+  /** False once the reader has closed stdout, as `head` does. */
   readonly isRead: () => boolean;
-  /** Whether systemd's journal reads what is told. */
+  /** Whether `tell` writes to the systemd journal. */
   readonly isJournal: boolean;
   readonly version: string;
   /** The environment of the process. */
@@ -87,7 +87,9 @@ export function textOption(values: OptionValues, name: string): string | undefin
   return typeof value === 'string' ? value : undefined;
 }
 
-/** A handler that is loaded when it runs: what it needs takes longer to load than most commands take. */
+/**
+ * Loads a handler lazily, because its imports take longer to load than most commands take to run.
+ */
 export function later(load: () => Promise<Command['run']>): Command['run'] {
   return async (values, context, rest) => (await load())(values, context, rest);
 }

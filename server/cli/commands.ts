@@ -1,6 +1,6 @@
-// Every command of `akamu`, with its options and its handler.
-// Invariant: no two commands have the same words, and none is the beginning of another's.
-// An option means the same wherever it stands, since it may come before its command.
+// The table of `akamu` commands, with their options and handlers.
+// Invariant: no command's words equal, or are a prefix of, another's. An option means the same in
+// every command, since it may come before the command.
 
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
 import { deactivateAccount, revokeCertificate, revokeKey } from './ca-commands.ts';

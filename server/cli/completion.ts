@@ -1,6 +1,6 @@
-// `akamu completion`: prints the script with which a shell completes commands, options and their
-// values. Invariant: it is made from the table of commands, so it offers what the parser takes.
-// Never here: the syntax of a shell (shells.ts).
+// `akamu completion`: prints a shell completion script for commands, options and values.
+// Invariant: it is generated from the command table, so it offers what the parser accepts.
+// Not here: shell syntax (shells.ts).
 
 import { nearest } from '../../core/lib/suggest.ts';
 import { quote } from '../../io/config/error.ts';
@@ -8,7 +8,7 @@ import { type Command, type Context, EXIT, type ExitCode, type OptionValues } fr
 import { following, GLOBAL_OPTIONS } from './command-line.ts';
 import { type Place, SHELLS, type Shell } from './shells.ts';
 
-/** The handler for a table that holds it itself. */
+/** Takes the table lazily, because the table contains this handler. */
 export function printCompletion(commands: () => readonly Command[]): Command['run'] {
   return async (values: OptionValues, context: Context): Promise<ExitCode> => {
     const name = String(values.get('SHELL'));
@@ -28,7 +28,7 @@ export function printCompletion(commands: () => readonly Command[]): Command['ru
   };
 }
 
-/** Every place at which something can be typed: behind each beginning of a command, and behind each. */
+/** Every completion position: after each command prefix, and after each full command. */
 export function placesOf(commands: readonly Command[]): readonly Place[] {
   const beginnings = commands.flatMap(({ words }) => words.map((_, i) => words.slice(0, i)));
   const called = [...new Set(beginnings.map((words) => words.join(' ')))];

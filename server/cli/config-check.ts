@@ -1,4 +1,4 @@
-// `akamu config check`: says whether the server would take a configuration, and what is wrong.
+// `akamu config check`: reports whether the server would accept a configuration, and any errors.
 // Invariant: it reads what `akamu serve` reads and changes nothing; no secret is printed; warnings
 // change neither the exit code nor the last line.
 
@@ -18,7 +18,7 @@ export async function checkConfig(values: OptionValues, context: Context): Promi
   const loaded = loadConfig(textOption(values, 'config'));
   const asJson = values.has('json');
   if (!loaded.ok) return refuse(loaded.errors, context, asJson);
-  // Reading certificates takes code that a mistake in the text is told without.
+  // Imported lazily: errors in the text can be reported without the certificate code.
   const { fileFaults } = await import('./named-files.ts');
   const named = fileFaults(loaded, Date.now());
   if (named.errors.length > 0) return refuse(named.errors, context, asJson);
@@ -38,7 +38,7 @@ export async function checkConfig(values: OptionValues, context: Context): Promi
   return EXIT.ok;
 }
 
-/** What an open admin listener means for people, since nodes and they share it. */
+/** Describes who can use an exposed admin listener, which operators share with peers. */
 function whoIsHeard({ admin }: Config): string {
   const address = parseListenAddress(admin.listenAddr);
   if (address?.kind !== 'tcp' || isLoopbackHost(address.host)) return '';
@@ -54,7 +54,7 @@ function refuse(errors: readonly ConfigError[], context: Context, asJson: boolea
   return EXIT.failure;
 }
 
-/** The drawing is for people; the rest is for programs. */
+/** The error for JSON output, without the source excerpt. */
 function plainError({ file, line, column, message, fix }: ConfigError): object {
   return { file, line, column, message, fix };
 }

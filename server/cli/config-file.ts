@@ -1,6 +1,6 @@
-// Writing a configuration file that an operator is to start a server with.
-// Invariant: a file that exists is not touched without --force, and even then it is either the old
-// one or the new one, never half of one.
+// Writes a new configuration file for the operator.
+// Invariant: an existing file is overwritten only with --force, and then atomically, so it is never
+// half written.
 
 import { accessSync, constants, existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
@@ -8,12 +8,12 @@ import { errorCode } from '../../core/lib/errors.ts';
 import { DEFAULT_CONFIG_FILE } from '../../io/config/index.ts';
 import { type OptionValues, textOption } from './command.ts';
 
-/** The file may come to hold keys and a database password. */
+/** The file may later hold keys and a database password. */
 const FILE_MODE = 0o600;
 
 export class ConfigFile {
   readonly path: string;
-  /** What commands need to find it. */
+  /** The option that other commands need to find this file. */
   readonly option: string;
   readonly #isForced: boolean;
 
@@ -23,13 +23,13 @@ export class ConfigFile {
     this.#isForced = values.has('force');
   }
 
-  /** Why it cannot be written, as far as that shows before: nobody shall answer in vain. */
+  /** Why it cannot be written, if known up front, so that no questions are asked in vain. */
   obstacle(): string | undefined {
     if (!this.#isForced && existsSync(this.path)) return this.#told('EEXIST');
     return this.#attempt(() => accessSync(dirname(resolve(this.path)), constants.W_OK));
   }
 
-  /** Writes it, or says why not. */
+  /** Writes the file, or returns an error message. */
   write(text: string): string | undefined {
     return this.#attempt(() => {
       if (this.#isForced) replaceFile(this.path, text);

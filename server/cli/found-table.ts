@@ -1,5 +1,5 @@
-// The commands that search, show and revoke many: `akamu cert`, `account`, `order`, `eab`, `stats`.
-// Invariant: as for commands.ts, of which this is a part.
+// The commands for searches and bulk revocation: `akamu cert`, `account`, `order`, `eab`, `stats`.
+// Part of the table in commands.ts, whose invariants apply.
 
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
 import { ACCOUNT_STATES, CERTIFICATE_STATES, ORDER_STATES } from '../records/states.ts';

@@ -1,5 +1,5 @@
-// How commands fetch and show what operators search: page after page, as a table of 80 columns.
-// Invariant: no more is fetched than is shown.
+// Fetches search results page by page, and prints them as a table 80 characters wide.
+// Invariant: it fetches no more than it shows.
 
 import { AdminFailure, type AskedServer, askAdmin } from './admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
@@ -8,28 +8,28 @@ import { show } from './server-command.ts';
 
 export interface Found<T> {
   readonly items: readonly T[];
-  /** Null: there is no more. */
+  /** Null on the last page. */
   readonly next: string | null;
 }
 
-/** As many as one page of the server has. */
+/** The server's maximum page size. */
 const PAGE = 200;
 const LIMIT = 50;
 const MOST = 10_000;
-/** So many digits tell certificates apart, and stand for the whole serial number. */
+/** A prefix of this length identifies a certificate, and is accepted in place of its serial. */
 export const SERIAL_DIGITS = 12;
-/** Certificates that the issuance log proves have short ones, which differ at their end. */
+/** Certificates from the issuance log have short serials, which differ only at the end. */
 const MAX_SHOWN = 16;
 
-/** A serial number as lists have it. */
+/** A serial number as shown in lists. */
 export function listedSerial(serial: string): string {
   return serial.length <= MAX_SHOWN ? serial : serial.slice(0, SERIAL_DIGITS);
 }
 
-/** What the command line asks for, by the name that the server gives it. */
+/** Search parameters from the command line, under the server's names for them. */
 export type Query = { readonly [name: string]: string | undefined };
 
-/** At most `limit` of what is found. */
+/** Fetches at most `limit` results. */
 export async function fetchFound<T>(
   server: AskedServer,
   path: string,
@@ -56,7 +56,7 @@ export async function fetchFound<T>(
   return { items, next };
 }
 
-/** The serial number that begins so; undefined when there is none. */
+/** The full serial number with this prefix; undefined if there is none. */
 export async function serialFrom(
   server: AskedServer,
   beginning: string,
@@ -69,7 +69,7 @@ export async function serialFrom(
   return items[0]?.serial;
 }
 
-/** Shows what was found; what stands in the last column is cut where the line ends. */
+/** Prints the results, truncating the last column at the end of the line. */
 export function showFound<T>(
   values: OptionValues,
   context: Context,
@@ -87,7 +87,7 @@ export function showFound<T>(
   }
 }
 
-/** Cut where a line of the terminal ends, but never before the last column begins. */
+/** Truncates rows to the terminal's width, but only within the last column. */
 export function table(rows: readonly (readonly string[])[]): readonly string[] {
   return columns(rows).map((line, index) => {
     const last = rows[index]!.at(-1)!;
@@ -95,7 +95,7 @@ export function table(rows: readonly (readonly string[])[]): readonly string[] {
   });
 }
 
-/** The `--limit` of the command line, or nothing when it is none; that has been said then. */
+/** The value of `--limit`. If it is invalid, prints an error and returns undefined. */
 export function limitIn(
   command: string,
   values: OptionValues,
@@ -108,14 +108,14 @@ export function limitIn(
   return undefined;
 }
 
-/** What is wrong with the `--state` of the command line, if anything is. */
+/** The error message for an invalid `--state`, if any. */
 export function stateFault(values: OptionValues, states: readonly string[]): string | undefined {
   const state = textOption(values, 'state');
   if (state === undefined || states.includes(state)) return undefined;
   return `--state must be one of ${states.join(', ')}`;
 }
 
-/** Facts about one thing, for people. */
+/** Formats the details of one item as names and values. */
 export function facts(rows: readonly (readonly [name: string, value: string | null])[]): string {
   const shown = rows.filter((row): row is [string, string] => row[1] !== null && row[1] !== '');
   return `${definitions(shown, 0).join('\n')}\n`;

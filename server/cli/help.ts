@@ -1,5 +1,5 @@
-// The help of every level, made from the table of commands.
-// Invariant: what the parser takes is what the help shows.
+// The help at every level, generated from the command table.
+// Invariant: the help shows exactly what the parser accepts.
 
 import { wrap } from '../../io/printable.ts';
 import type { Command, Option } from './command.ts';
@@ -34,7 +34,7 @@ function manual(
 ): readonly Section[] {
   return [
     wrap(summary, WIDTH),
-    // The lines of the table are as long as its file allows.
+    // Rewrap, since the table's lines are broken to fit the source file.
     details.length === 0 ? [] : wrap(details.join(' '), WIDTH),
     argument ? definitions([[argument.name, argument.doc]]) : [],
     readsItself
@@ -48,7 +48,7 @@ function overview(
   commands: readonly Command[],
   paint: Paint,
 ): readonly Section[] {
-  // What begins with the same word stands together, wherever its row is in the table.
+  // Group commands by their first word, regardless of their order in the table.
   const heads = [...new Set(commands.map((each) => each.words[0]))];
   const below = heads
     .flatMap((head) => commands.filter((each) => each.words[0] === head))

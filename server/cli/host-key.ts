@@ -1,5 +1,5 @@
-// What a command shows the server of its own host: that it can read the key of the CA.
-// Invariant: the key is read and never sent.
+// Authenticates a command to the local server by proving that it can read the CA key.
+// Invariant: the key is read but never sent.
 
 import type { Config } from '../../io/config/index.ts';
 import { readPrivateKey } from '../../io/files/credentials.ts';
@@ -15,7 +15,7 @@ export function proofFor(
   try {
     pem = readPrivateKey(ca.find(({ isDefault }) => isDefault)!.keyFile);
   } catch {
-    // The server says what to do, if it wants to know who asks.
+    // If the server requires authentication, its response says what to do.
     return undefined;
   }
   const key = readCaKey(pem);

@@ -1,5 +1,5 @@
-// `akamu init`: writes a configuration file, a short one from a few answers or the whole of it.
-// Invariant: nothing is asked where nobody can answer.
+// `akamu init`: writes a configuration file, either a short one from a few answers or a full one.
+// Invariant: it asks no questions unless the session is interactive.
 
 import { dirname, resolve } from 'node:path';
 import { subjectOf } from '../../io/config/ca-names.ts';
@@ -25,7 +25,7 @@ export async function initialize(values: OptionValues, context: Context): Promis
   const file = new ConfigFile(values);
   const obstacle = file.obstacle();
   if (obstacle) return refuse(obstacle, context);
-  // Scripts that ask for no more than a file have always got the whole one.
+  // Scripts that pass no further options rely on getting the full file.
   if (values.has('full') || !(values.has('yes') || context.ask)) {
     return write(
       file,
@@ -47,7 +47,7 @@ export async function initialize(values: OptionValues, context: Context): Promis
   return write(file, starterConfig(answers), context, next);
 }
 
-/** Takes what is proposed where there is nobody to ask; undefined when the answers end. */
+/** Uses the defaults if not interactive; undefined if the input ends early. */
 async function interview(
   ask: Ask | undefined,
   made: CaName | undefined,
@@ -67,7 +67,7 @@ async function interview(
   return { host, caName, organization, networks, everywhere: hasIpv6 ? '::' : '0.0.0.0' };
 }
 
-/** Asks until the answer can work. */
+/** Asks until the answer is valid. */
 async function answerTo<T>(
   { text, proposal, read }: Question<T>,
   ask: Ask | undefined,
@@ -80,12 +80,12 @@ async function answerTo<T>(
     if ('value' in result) return result.value;
     const lines = [result.message, `fix: ${result.fix}`].flatMap((text) => wrap(text, WIDTH));
     context.tell(`${lines.join('\n')}\n`);
-    // What was proposed without anybody to correct it would be refused for ever.
+    // Without a user to correct it, an invalid default would be rejected forever.
     if (ask === undefined) return undefined;
   }
 }
 
-/** The name of a CA in this folder, where a server finds it that is started here. */
+/** The name of an existing CA that a server started in this folder would load. */
 function earlierCa(): CaName | undefined {
   const defaults = readConfig('', 'defaults');
   const subject = defaults.ok ? subjectOf(defaults.config.ca[0]!.certFile) : undefined;

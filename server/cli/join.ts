@@ -1,7 +1,7 @@
-// `akamu cluster join`: has a new machine learn from a running node what it has to have in common
-// with the cluster, and writes its configuration.
-// Invariant: no node hears of this machine by it, and no key of a CA travels: what is missing is
-// named with the command that copies it. Never here: what a node tells (io/config/shared.ts).
+// `akamu cluster join`: fetches the settings that a cluster shares from a running node, and writes
+// the configuration for a new machine. Invariant: it does not register this machine with any node
+// or transfer CA keys; for missing files it prints a copy command. Not here: which settings are
+// shared (io/config/shared.ts).
 
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
@@ -26,13 +26,13 @@ import { deriveSecret } from '../x509/keys.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { ConfigFile } from './config-file.ts';
 
-/** Where the service that comes with Akamu keeps its data. */
+/** The data directory of Akamu's packaged service. */
 const USUAL_FOLDER = '/var/lib/akamu';
-/** What neither ssh nor a shell takes for anything but a host. */
+/** Host names that neither ssh nor a shell can misinterpret. */
 const HOST = /^(?:[a-z0-9_][a-z0-9._-]*|\[[0-9a-f:.]+\])$/;
 const DEFAULT_CA = placesHere({ id: '', isDefault: true });
 
-/** A file of a CA, on this machine and on the node that was asked. */
+/** The paths of a CA file on this machine and on the queried node. */
 interface Place {
   readonly here: string;
   readonly there: string;
@@ -46,7 +46,7 @@ export async function joinCluster(values: OptionValues, context: Context): Promi
   const file = new ConfigFile(values);
   const obstacle = file.obstacle();
   if (obstacle) throw new OperatorError(obstacle);
-  // Loaded here: its HTTP client takes longer to load than other commands need in all.
+  // Imported lazily: its HTTP client takes longer to load than other commands take to run.
   const { fetchJoinConfig } = await import('../peer/join-config.ts');
   const { told, ...way } = await fetchJoinConfig(url, clusterSecret(url));
   if (told) requireFiles(url, told);
@@ -83,7 +83,7 @@ export async function joinCluster(values: OptionValues, context: Context): Promi
   return EXIT.ok;
 }
 
-/** By which the nodes of a cluster know each other. */
+/** The secret with which the nodes of a cluster authenticate each other. */
 function clusterSecret(url: string): Uint8Array {
   const { key, cert, root } = DEFAULT_CA;
   const isThere = existsSync(key) && existsSync(cert);

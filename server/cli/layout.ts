@@ -1,22 +1,22 @@
-// How commands set what they write: lines of at most 80 columns, lists of names with what they mean,
-// and a little colour where somebody looks at a terminal.
-// Invariant: a line is longer only when one word is.
+// Layout of command output: wrapping at 80 columns, definition lists, tables, and a little colour
+// on terminals.
+// Invariant: a line is longer only if a single word is.
 
 import { wrap } from '../../io/printable.ts';
 
-/** What every terminal shows, and every mail and ticket into which it is pasted. */
+/** Fits every terminal, and any email or ticket that the output is pasted into. */
 export const WIDTH = 80;
 
 const STYLES = { title: '1', trouble: '31' } as const;
 
-/** Text in a style, where the reader is a terminal that wants one. */
+/** Styles text, if the output is a terminal with colours enabled. */
 export type Paint = (style: keyof typeof STYLES, text: string) => string;
 
 export function painter(hasColors: boolean): Paint {
   return (style, text) => (hasColors ? `\u001b[${STYLES[style]}m${text}\u001b[0m` : text);
 }
 
-/** Names on the left, what they mean on the right; longer texts go on below themselves. */
+/** Names on the left and descriptions on the right, wrapped with a hanging indent. */
 export function definitions(
   rows: readonly (readonly [name: string, doc: string])[],
   indent: number = 2,
@@ -29,15 +29,15 @@ export function definitions(
   });
 }
 
-/** A long line as people read it: what does not fit goes on below, a little to the right. */
+/** Wraps a long line for a terminal, indenting the continuation lines. */
 export function folded(line: string, isTerminal: boolean): string {
   return isTerminal ? wrap(line, WIDTH - 2).join('\n  ') : line;
 }
 
-/** Longer cells are rare, and push aside what follows in their own row only. */
+/** Longer cells are rare, and shift only the rest of their own row. */
 const WIDEST = 32;
 
-/** Rows of a table, of which the first has the titles. */
+/** Aligns the rows of a table. The first row is the header. */
 export function columns(rows: readonly (readonly string[])[]): readonly string[] {
   const widths = rows[0]!.map((_, i) => {
     return Math.max(...rows.map((row) => row[i]!.length).filter((length) => length <= WIDEST));

@@ -1,5 +1,5 @@
-// The trust anchor of a log as an auditor has it: a file that the operators of the CA hand out.
-// Invariant: it never comes from the log itself.
+// Reads an issuance log's trust anchor from a file that the CA's operators give to auditors.
+// Invariant: the anchor never comes from the log itself.
 
 import { resolve } from 'node:path';
 import { OperatorError } from '../../io/operator-error.ts';

@@ -1,6 +1,6 @@
-// `akamu log create`: makes the key of an issuance log on one node of a cluster that has none yet.
-// Invariant: nothing is replaced, and the running node of this host founds the log. Never here: what
-// the log does with it (server/issuance-log).
+// `akamu log create`: generates the issuance log key on one node of a cluster that has no log yet.
+// Invariant: nothing is overwritten, and the running local node becomes the log's founder.
+// Not here: how the log uses the key (server/issuance-log).
 
 import { randomBytes } from 'node:crypto';
 import { chownSync, statSync } from 'node:fs';
@@ -29,7 +29,7 @@ export async function createLog(values: OptionValues, context: Context): Promise
     const file = logKeyFile(config);
     makeLogKey(file, node, (length) => new Uint8Array(randomBytes(length)));
     if (process.getuid?.() === 0) {
-      // Root may act for the user of the server.
+      // Root may be running this on behalf of the server's user.
       const { uid, gid } = statSync(config.ca.find(({ isDefault }) => isDefault)!.keyFile);
       for (const each of [file, votesFile(dirname(file))]) chownSync(each, uid, gid);
     }

@@ -1,6 +1,6 @@
-// `akamu log verify`: follows the issuance log of a CA as somebody who trusts nothing but its anchor.
-// Invariant: what was seen is remembered only when all was good; a fault is told with what to do, and
-// exits with 1. Never here: how a log is proven (server/issuance-log/audit.ts).
+// `akamu log verify`: audits a CA's issuance log, trusting only its anchor. Invariant: state is
+// saved only after a successful audit; a failure prints what to do and exits with 1. Not here: the
+// verification itself (server/issuance-log/audit.ts).
 
 import { writeFileSync } from 'node:fs';
 import type { LogStatus } from '../../core/issuance-log/status.ts';
@@ -32,15 +32,15 @@ interface Verified {
   readonly log: string;
   readonly entries: number;
   readonly new: number;
-  /** Where the certificate of --certificate stands. */
+  /** The log index of the certificate given with --certificate. */
   readonly place?: number;
   readonly certificates?: Compared;
 }
 
-/** The certificates of a node, and those of them that should be in the log and are not. */
+/** A node's certificates, and which of them are missing from the log. */
 interface Compared {
   readonly found: number;
-  /** Made so lately that the log may have yet to take them in. */
+  /** Issued too recently to be expected in the log yet. */
   readonly tooNew: number;
   readonly missing: readonly string[];
 }
@@ -51,11 +51,11 @@ interface CertificatePage {
 }
 
 const NAME = 'akamu log verify';
-/** So many serial numbers are told; the rest is a number. */
+/** At most this many serial numbers are listed; the rest are only counted. */
 const MAX_TOLD = 100;
-/** How often the log may have grown without a certificate. */
+/** How many times the log may grow before a certificate counts as missing. */
 const GRACE_INTERVALS = 2;
-/** Certificates begin an hour before they are made. */
+/** Certificates are backdated by an hour. */
 const GRACE_MS = 3_600_000 + 300_000;
 
 export async function verifyLog(values: OptionValues, context: Context): Promise<ExitCode> {
@@ -68,7 +68,7 @@ export async function verifyLog(values: OptionValues, context: Context): Promise
     return 0;
   } catch (error) {
     if (!(error instanceof OperatorError) || error.message.includes('\n')) throw error;
-    // Behind the name of the command.
+    // Leave room for the command name in front.
     throw new OperatorError(wrap(error.message, WIDTH - `${NAME}: `.length).join('\n'));
   }
 }
@@ -106,7 +106,7 @@ async function verify(
   }
 }
 
-/** The file may be that of an anchor which was replaced. */
+/** The state file may belong to an anchor that has since been replaced. */
 function requireSameLog(file: string, check: () => unknown): void {
   try {
     check();
@@ -116,7 +116,7 @@ function requireSameLog(file: string, check: () => unknown): void {
   }
 }
 
-/** Looks at the log, and for one certificate in it. */
+/** Audits the log and looks for one certificate in it. */
 async function lookFor(
   look: Look,
   file: string | undefined,
@@ -191,7 +191,7 @@ async function compare(config: Config, look: Look): Promise<Compared> {
   return compared;
 }
 
-/** The certificates of the running node beyond a serial number, while `visit` wants more. */
+/** Visits the running node's certificates after a serial number, until `visit` stops. */
 async function eachCertificate(
   config: Config,
   beyond: string,
@@ -208,7 +208,7 @@ async function eachCertificate(
 
 function textOf({ log, entries, new: added, place, certificates }: Verified): string {
   const lines = [`${log} has ${entriesText(entries)} (${added} new)`];
-  // All are new to who looks for the first time.
+  // On the first audit, all entries are new.
   if (added < entries) lines.push('all entries are signed, and earlier entries are unchanged');
   else lines.push('all entries are signed; later runs will detect any change to them');
   if (place !== undefined) lines.push(`the certificate is entry ${place}`);
@@ -245,7 +245,7 @@ async function requireAll(
   throw new OperatorError([many, ...missing.slice(0, MAX_TOLD), ...rest, why].join('\n'));
 }
 
-/** Two signed checkpoints that contradict each other are worth keeping. */
+/** Saves the evidence when two signed checkpoints contradict each other. */
 function withEvidence(error: unknown, file: string): unknown {
   if (!(error instanceof LogFault) || error.evidence === undefined) return error;
   writeFileSync(file, error.evidence);

@@ -1,6 +1,6 @@
-// `akamu log watch`: a line for each new certificate that is good for a name, since the last time.
-// Invariant: each certificate is told once, in the order of the log; what could not be told stays for the
-// next time. Never here: proving the log (log-verify.ts).
+// `akamu log watch`: prints a line for each certificate for a name logged since the last run.
+// Invariant: each certificate is reported once, in log order; any that could not be printed are
+// left for the next run. Not here: verifying the log (log-verify.ts).
 
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -28,7 +28,7 @@ const USUAL = 'log-watch.json';
 const TILE = 256;
 
 interface TilePage {
-  /** Of the whole log, as it was signed last. */
+  /** The size of the log at its latest signed checkpoint. */
   readonly size: number;
   readonly entries: readonly KnownEntry[];
 }
@@ -65,7 +65,7 @@ export async function watchLog(values: OptionValues, context: Context): Promise<
   });
 }
 
-/** As certificates have names; undefined for what is in none, and would be watched for in vain. */
+/** Normalizes a pattern like a certificate's names; undefined if it could never match. */
 function patternIn(text: string): string | undefined {
   const name = text.trim().replace(/\.$/, '');
   if (name === '' || /\s|,|:\/\//.test(name)) return undefined;
@@ -103,7 +103,7 @@ function tell(
   context.print(`${serial} ${printable(names.join(' '))} ${validity}\n`);
 }
 
-/** What an entry stands for, or why that cannot be said. */
+/** The certificate for an entry, or why it cannot be determined. */
 function certificateBehind({ serial, der, entry }: KnownEntry): LoggedCertificate | string {
   const bytes = fromBase64(entry)!;
   const logged = readEntry(bytes);
@@ -115,7 +115,7 @@ function certificateBehind({ serial, der, entry }: KnownEntry): LoggedCertificat
   return `certificate ${serial} in the database does not match its log entry`;
 }
 
-/** `*` stands for any characters; a wildcard certificate is good for each name that it covers. */
+/** `*` matches any characters. A wildcard certificate matches every name that it covers. */
 export function isWatched(pattern: string, name: string): boolean {
   const [wanted, own] = [pattern.toLowerCase(), name.toLowerCase()];
   if (matches(wanted, own)) return true;
@@ -127,7 +127,7 @@ function matches(pattern: string, name: string): boolean {
   const [first, last] = [parts[0]!, parts.at(-1)!];
   if (parts.length === 1) return pattern === name;
   if (!name.startsWith(first) || !name.slice(first.length).endsWith(last)) return false;
-  // Each part in the middle is taken where it is met first, so no pattern makes this slow.
+  // Middle parts match at their first occurrence, so no pattern causes backtracking.
   let rest = name.slice(first.length, name.length - last.length);
   for (const part of parts.slice(1, -1)) {
     const at = rest.indexOf(part);
@@ -148,7 +148,7 @@ function readPlaces(file: string): Map<string, number> {
   throw new OperatorError(`${file} is corrupt; delete it and run again with --whole`);
 }
 
-/** Others that watch for something else may write there, too. */
+/** Watchers of other patterns may write to the same file. */
 function writePlace(file: string, pattern: string, place: number): void {
   const places = readPlaces(file).set(pattern, place);
   if (!existsSync(dirname(file))) {

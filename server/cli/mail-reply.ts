@@ -1,6 +1,6 @@
-// `akamu mail-reply`: what a mail server runs for each answer to a mail of this CA (RFC 8823).
-// Invariant: its exit code says whether the mail server is to try again, and nothing else: a mail that
-// proves nothing gets no complaint, which would go to whoever is named as its sender.
+// `akamu mail-reply`: run by a mail server for each reply to a challenge email (RFC 8823).
+// Invariant: the exit code says only whether the mail server should retry. An invalid reply is not
+// bounced, because the bounce would go to a sender address that may be forged.
 
 import { FileError, readFileBytes } from '../../io/files/operator-file.ts';
 import { askAdmin } from './admin-client.ts';
@@ -28,7 +28,7 @@ export async function handOverReply(values: OptionValues, context: Context): Pro
   return code === EXIT.ok ? code : LATER;
 }
 
-/** The mail, or the code to end with: to try again does not help where it is larger than any answer. */
+/** The message, or an exit code. Retrying does not help if it is too large to be a reply. */
 function mailIn(file: string, context: Context): Uint8Array | ExitCode {
   try {
     return readFileBytes(file);

@@ -1,7 +1,6 @@
-// What is wrong with the files that a configuration names, for those who ask before a start: each is
-// read as the server would read it.
-// Invariant: nothing is made, renamed or connected to. A file that is not there, or not for this user,
-// is no mistake here: the server may run elsewhere, or as somebody else.
+// Checks the files that a configuration names before startup, reading each as the server would.
+// Invariant: nothing is created, renamed or connected to. A missing or unreadable file is not an
+// error here, because the server may run on another host or as another user.
 
 import { existsSync } from 'node:fs';
 import { ATTESTATION_FORMATS } from '../../core/contract/attestation.ts';
@@ -24,7 +23,7 @@ import { rootFiles } from '../node/attestation.ts';
 import { cosignerIn } from '../node/cosigners.ts';
 
 export interface FileFaults {
-  /** With these the server would not start. */
+  /** Errors that would prevent the server from starting. */
   readonly errors: readonly ConfigError[];
   readonly warnings: readonly ConfigError[];
 }
@@ -32,7 +31,7 @@ export interface FileFaults {
 interface Check {
   /** The settings, and the files they name. */
   readonly settings: readonly (readonly [path: Path, file: string])[];
-  /** Throws when a file is of no use. */
+  /** Throws if a file is unusable. */
   readonly run: () => readonly Doubt[];
 }
 
@@ -81,7 +80,7 @@ function caCheck(ca: CaConfig, path: Path, nowMs: number): Check {
     [path, certFile],
   ];
   const run = (): readonly Doubt[] => {
-    // One alone may be what this machine has of a CA whose key is kept elsewhere.
+    // This machine may have only one of the files, if the CA's key is kept elsewhere.
     if (!existsSync(keyFile) || !existsSync(certFile)) {
       readKeyFile('key_file', keyFile);
       readCertFile('cert_file', certFile);
@@ -89,7 +88,7 @@ function caCheck(ca: CaConfig, path: Path, nowMs: number): Check {
     }
     const files = loadIfPresent(caPaths(ca));
     if (files === undefined) return [];
-    // Its end is a matter of doubt here: the database may have the next certificate.
+    // Expiry is only a warning here: the database may have a renewed certificate.
     checkIssuing(files.issuer.certificate, certFile, Number.NEGATIVE_INFINITY);
     return files.doubts?.(nowMs) ?? [];
   };

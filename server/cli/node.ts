@@ -1,5 +1,5 @@
-// `akamu node …`: what a node of a cluster is called and known by, and who is let in or out.
-// Invariant: only `identity` works on a server that is down, and it changes nothing then.
+// `akamu node …`: shows a node's identity, rotates its key, and registers or removes nodes.
+// Invariant: only `identity` works while the server is down, and it changes nothing then.
 
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { errorMessage } from '../../core/lib/errors.ts';
@@ -32,7 +32,7 @@ export function rotateKey(values: OptionValues, context: Context): Promise<ExitC
   });
 }
 
-/** Has a node refused for ever. */
+/** Removes a node from the cluster permanently. */
 export function removeNode(values: OptionValues, context: Context): Promise<ExitCode> {
   return withConfig('akamu node remove', values, context, async (config) => {
     const node = textOption(values, 'ID')!;
@@ -49,7 +49,7 @@ export function removeNode(values: OptionValues, context: Context): Promise<Exit
   });
 }
 
-/** Pins a node whose descriptor came by another way than the network. */
+/** Pins a node whose descriptor was obtained out of band. */
 export function registerNode(values: OptionValues, context: Context): Promise<ExitCode> {
   return withConfig('akamu node register', values, context, async (config) => {
     const descriptor = readDescriptorFile(textOption(values, 'FILE')!);
@@ -71,7 +71,7 @@ function withDatabaseSecrets(config: Config, values: OptionValues): Config {
 
 async function storedDescriptor({ database, gossip }: Config): Promise<unknown> {
   let text: string | undefined;
-  // Databases take half the time of a start, and no other command needs one.
+  // Imported lazily: database drivers take half of the startup time.
   const { openStore } = await import('../node/store.ts');
   try {
     const store = await openStore(database, { mustExist: true });

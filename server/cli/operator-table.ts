@@ -1,5 +1,5 @@
-// The commands for operators and what they did: `akamu operator …`.
-// Invariant: as for commands.ts, of which this is a part.
+// The commands for operators and their actions: `akamu operator …`. Part of the table in
+// commands.ts, whose invariants apply.
 
 import { ROLES } from '../../core/contract/role.ts';
 import { showAudit, verifyAudit } from './audit.ts';

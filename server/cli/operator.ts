@@ -1,6 +1,6 @@
-// `akamu operator …`: who may administer the CA, and as what.
-// Invariant: a token is printed once, alone on standard output, and written nowhere.
-// Never here: what roles mean (server/admin/routes.ts).
+// `akamu operator …`: manages the CA's operators and their roles.
+// Invariant: a token is printed once, alone on standard output, and is never stored.
+// Not here: what each role may do (server/admin/routes.ts).
 
 import { X509Certificate } from 'node:crypto';
 import { isRole, ROLES } from '../../core/contract/role.ts';
@@ -16,7 +16,7 @@ interface Operator {
   readonly id: string;
   readonly name: string;
   readonly role: string;
-  /** Older servers do not say it. */
+  /** Older servers omit it. */
   readonly cas?: readonly string[] | null;
   readonly status: string;
   readonly createdMs: number | null;
@@ -69,7 +69,7 @@ export function deleteOperator(values: OptionValues, context: Context): Promise<
   return act(values, context, 'delete', 'DELETE', '');
 }
 
-/** Does something to an operator, and says how he stands then. */
+/** Applies an action to an operator and prints the resulting state. */
 function act(
   values: OptionValues,
   context: Context,

@@ -10,7 +10,7 @@ export const CONFIG: Option = {
   doc: 'Config file. Default: ./akamu.toml if it exists, otherwise built-in defaults.',
 };
 
-/** For commands that ask the running server of this host. */
+/** For commands that call the running local server. */
 export const SERVER_CONFIG: Option = {
   name: 'config',
   short: 'c',
@@ -28,7 +28,7 @@ export const HERE_OPTIONS: readonly Option[] = [
   },
 ];
 
-/** For commands that any node of any host can answer. */
+/** For commands that can also call a remote node. */
 export const SERVER_OPTIONS: readonly Option[] = [
   SERVER_CONFIG,
   {

@@ -1,6 +1,6 @@
-// What `akamu init` asks, with the answers that it proposes.
-// Invariant: what is proposed passes its own check, and an answer that cannot work is refused with
-// the reason.
+// The questions that `akamu init` asks, with their default answers.
+// Invariant: every default passes its own validation, and an invalid answer is rejected with a
+// reason.
 
 import { readDnsName, readIpAddress } from '../../core/contract/identifier.ts';
 import { parseNetwork } from '../../core/contract/ip-network.ts';
@@ -12,7 +12,7 @@ import type { Machine } from '../host/machine.ts';
 export interface Question<T> {
   readonly text: string;
   readonly proposal: string;
-  /** The answer as it is used, or why it cannot be. */
+  /** The parsed answer, or why it is invalid. */
   readonly read: (answer: string) => { readonly value: T } | Complaint;
 }
 
@@ -75,7 +75,7 @@ export function networksQuestion(
   };
 }
 
-/** Whose CA it is: the domain without the host, `corp.example` for `acme.corp.example`. */
+/** The organization's domain: `corp.example` for `acme.corp.example`. */
 export function houseOf(host: string): string {
   const labels = host.split('.');
   const domain = labels.length > 2 ? labels.slice(1).join('.') : host;

@@ -1,6 +1,6 @@
-// `akamu recall …`: has clients renew many certificates now, shows how far that is, and ends it.
-// Invariant: what is recalled is exactly what was shown before and agreed to.
-// Never here: what becomes of a recall (server/jobs/recalls.ts).
+// `akamu recall …`: starts, shows and ends recalls, which ask clients to renew certificates now.
+// Invariant: exactly the certificates that were shown and confirmed are recalled.
+// Not here: carrying out a recall (server/jobs/recalls.ts).
 
 import { counted, DAY_MS } from '../../core/lib/time.ts';
 import { dayOf } from '../../io/printable.ts';
@@ -13,10 +13,10 @@ import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from
 import { fetchFound, misused, momentOf, showFound } from './found.ts';
 import { show, withConfig } from './server-command.ts';
 
-/** At once, as the server takes them. */
+/** The most certificates that the server accepts per request. */
 const BATCH = 200;
 const MOST = 1_000_000;
-/** Of very many, how far it is. */
+/** The interval between progress messages. */
 const PROGRESS_MS = 5_000;
 const TITLES = ['RECALL', 'WAITING', 'REPLACED', 'REVOKED', 'TOTAL', 'REVOCATION'];
 
@@ -96,7 +96,7 @@ export async function endRecall(values: OptionValues, context: Context): Promise
   });
 }
 
-/** How many are recalled by now. What was begun stays, so whoever is interrupted hears how to go on. */
+/** Returns the number recalled. Progress is kept, so an interrupted run prints how to resume. */
 async function recall(
   server: AskedServer,
   context: Context,

@@ -1,6 +1,6 @@
-// `akamu reload`: the running server reads its configuration again, and says what came of it.
-// Invariant: it claims nothing that the server did not say. Never here: what can change while a
-// server runs (server/node/reload.ts).
+// `akamu reload`: makes the running server reread its configuration, and reports the result.
+// Invariant: it reports only what the server returned.
+// Not here: which settings can change at run time (server/node/reload.ts).
 
 import {
   type ConfigError,
@@ -18,14 +18,14 @@ import { read, show, withConfig } from './server-command.ts';
 
 type Success = Extract<Reloaded, { ok: true }>;
 
-/** A longer value is named only. */
+/** For a longer value, only the setting's name is shown. */
 const MAX_VALUE_CHARACTERS = 48;
 
 export async function reloadServer(values: OptionValues, context: Context): Promise<ExitCode> {
   const own = loadConfig(textOption(values, 'config'), 'none');
-  // The server would find the same. Only it can tell whether its external secrets are readable.
+  // The server would find the same errors. Only it can check its external secrets.
   if (!own.ok) return refuse(own.errors, values, context);
-  // With its content an empty file has lost the address of the server: another one might be asked.
+  // An empty file has lost the server's address, so we might call a different server.
   const emptied = own.text.trim() === '' ? withoutSettings(own) : undefined;
   if (emptied !== undefined) return refuse([emptied], values, context);
   if (!values.has('json')) context.tell(renderErrors(warningsOf(own), 'warning'));
@@ -50,7 +50,7 @@ function refuse(
   context: Context,
 ): ExitCode {
   if (values.has('json')) {
-    // The drawing is for people.
+    // The source excerpt is left out of JSON output.
     const data = mistakes.map(({ excerpt: _, ...mistake }) => mistake);
     context.print(`${plainJson({ ok: false, mistakes: data })}\n`);
   } else {

@@ -1,6 +1,6 @@
-// Which node a command asks, and as whom, when it is not simply that of this host.
-// Invariant: a token goes to this host, or over HTTPS; never in clear over a network.
-// Never here: the request (admin-client.ts).
+// The URL and credentials that a command uses to call a node, if they are not the local defaults.
+// Invariant: a token is sent only to this host or over HTTPS, never in cleartext over a network.
+// Not here: the request (admin-client.ts).
 
 import { hostname } from 'node:os';
 import { readCertificates } from '../../io/files/credentials.ts';
@@ -10,14 +10,14 @@ import { isLoopbackHost, ownAddresses } from '../../io/validate/own-addresses.ts
 import { type Context, type OptionValues, textOption } from './command.ts';
 
 export interface Remote {
-  /** Absent: the node of this host. */
+  /** Absent for the local node. */
   readonly url?: URL;
   readonly token?: string;
-  /** PEM of the certificate by which the node is known; the system's without. */
+  /** The PEM certificate to verify the node against. Default: the system trust store. */
   readonly root?: string;
 }
 
-/** What options and environment say of it. Throws an OperatorError. */
+/** Reads these settings from the options and the environment. Throws an OperatorError. */
 export function remoteOf(values: OptionValues, env: Context['env']): Remote {
   const server = textOption(values, 'server') ?? env['AKAMU_SERVER'];
   const file = textOption(values, 'token-file');
@@ -37,8 +37,8 @@ export function remoteOf(values: OptionValues, env: Context['env']): Remote {
 }
 
 /**
- * Refuses what is done with the database and the keys of a node where another host is named: those never
- * leave their host.
+ * Rejects a remote URL for commands that use a node's database and keys, since those never leave
+ * their host.
  */
 export function requireThisHost(values: OptionValues, env: Context['env']): void {
   const option = textOption(values, 'server');

@@ -1,6 +1,6 @@
 // Runs a command line: parse, dispatch, exit code.
-// Invariant: it never throws and never exits by itself; whatever happens ends in an exit code and,
-// unless all is well, in a line that says why.
+// Invariant: it never throws or calls exit. Every outcome is an exit code, and every failure also
+// prints a reason.
 
 import { readFileSync } from 'node:fs';
 import { accountOf } from '../../io/operator-error.ts';
@@ -32,7 +32,7 @@ export async function runCommandLine(
   }
 }
 
-/** The mistake stands last, where the eye is. Who is lost sees above it what there is. */
+/** The error comes last, where the user looks first. Any list of commands goes above it. */
 function mistakeText(
   { words, message, isGuessed }: CommandLine & { readonly kind: 'mistake' },
   commands: readonly Command[],

@@ -1,7 +1,7 @@
-// What all commands share that ask the running server: they find it by its configuration, tell what
-// went wrong, and show the answer.
-// Invariant: what a server answers stays text, whatever characters it holds.
-// Never here: a particular command, HTTP (admin-client.ts).
+// Shared code for commands that call the running server: finds it from its configuration, reports
+// errors, and prints the response.
+// Invariant: a response is printed as plain text, whatever control characters it contains.
+// Not here: individual commands, or HTTP (admin-client.ts).
 
 import {
   type Config,
@@ -14,7 +14,7 @@ import { AdminFailure, type AskedServer } from './admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { remoteOf } from './remote.ts';
 
-/** Runs with the configuration; failures that name their fix are told, not thrown. */
+/** Runs with the configuration. Failures that name their fix are printed, not thrown. */
 export async function withConfig(
   command: string,
   values: OptionValues,
@@ -38,7 +38,7 @@ export async function withConfig(
   }
 }
 
-/** Prints an answer: as data with --json, else as `textOf` has it. */
+/** Prints a response: as JSON with --json, otherwise formatted by `textOf`. */
 export function show<T>(
   values: OptionValues,
   context: Context,
@@ -50,7 +50,7 @@ export function show<T>(
   else write(textOf(printableData(answer)));
 }
 
-/** An answer that has this member, as all of its kind have. */
+/** Casts a response after checking that it has the expected member. */
 export function read<T>(answer: unknown, member: string): T {
   if (typeof answer === 'object' && answer !== null && member in answer) return answer as T;
   throw new AdminFailure('unexpected response from the server; it may be running another version');

@@ -1,11 +1,11 @@
-// Completion scripts for the shells that people have: which words are called so far, and what can
-// come there. All three walk the line in the same way: an option that takes a value takes the next
-// word, every other option is passed over, the rest are the words of the command.
-// Invariant: what comes from the table of commands stands in quotes.
+// Generates shell completion scripts, which find the command typed so far and offer what can
+// follow. All three scan the line the same way: an option that takes a value consumes the next
+// word, other options are skipped, and the remaining words name the command.
+// Invariant: all text from the command table is quoted.
 
 import type { Option } from './command.ts';
 
-/** Where something can be typed, and what. */
+/** A completion position and its candidates. */
 export interface Place {
   /** The words of the command so far: `node remove`. */
   readonly called: string;
@@ -170,12 +170,12 @@ function described(word: string, doc: string): string {
   return doc === '' ? word : `${word}:${brief(doc)}`;
 }
 
-/** The first half of a sentence is enough beside a word. */
+/** Shortens a description to its first clause, to fit beside a candidate. */
 function brief(doc: string): string {
   return doc.split(/[;,:.](?: |$)/, 1)[0]!;
 }
 
-/** In single quotes, which all three read alike as long as there is neither quote nor backslash. */
+/** Single-quotes text. All three shells agree on this if it has no quote or backslash. */
 function single(text: string): string {
   return `'${text.replace(/['\\]/g, '')}'`;
 }

@@ -1,5 +1,5 @@
-// `akamu serve`: reads the configuration, opens the log, hands over to the server.
-// Invariant: nothing starts with a configuration that has a mistake.
+// `akamu serve`: reads the configuration, opens the log and starts the server.
+// Invariant: nothing starts with an invalid configuration.
 
 import { errorMessage } from '../../core/lib/errors.ts';
 import {
@@ -15,7 +15,7 @@ import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from
 
 export async function startServer(values: OptionValues, context: Context): Promise<ExitCode> {
   let known = textOption(values, 'config');
-  // A file that was read once is missed when it is gone: the defaults might let everybody in.
+  // Once a file has been read, its absence is an error: the defaults might open up access.
   const load = (): LoadResult => {
     const loaded = loadConfig(known);
     if (loaded.ok) known ??= loaded.file;
@@ -51,7 +51,7 @@ export async function startServer(values: OptionValues, context: Context): Promi
   return EXIT.ok;
 }
 
-/** What `akamu config check` says as well. */
+/** Logs the same warnings as `akamu config check`. */
 function tellWarnings(loaded: LoadedConfig, log: Log): void {
   for (const { file, line, message, fix } of warningsOf(loaded)) {
     log.warn('config', message, { at: `${file}:${line}`, fix });

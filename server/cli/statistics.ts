@@ -1,5 +1,5 @@
-// `akamu stats` and `akamu config show`: how the CA of the running server stands, and by what it goes.
-// Invariant: no secret is printed. Never here: counting (server/records/statistics.ts).
+// `akamu stats` and `akamu config show`: the running server's statistics and configuration.
+// Invariant: no secret is printed. Not here: counting (server/records/statistics.ts).
 
 import { counted } from '../../core/lib/time.ts';
 import { dayOf } from '../../io/printable.ts';
@@ -51,7 +51,7 @@ export function statisticsPage(statistics: Statistics): string {
   ].join('\n')}\n`;
 }
 
-/** TOML has none. */
+/** TOML has no null. */
 function withoutNulls(value: object): object {
   return JSON.parse(JSON.stringify(value), (_, each) => (each === null ? undefined : each));
 }

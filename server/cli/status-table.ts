@@ -1,5 +1,5 @@
-// The commands that give an overview: `akamu status` and `akamu ca show`.
-// Invariant: as for commands.ts, of which this is a part.
+// The commands that give an overview: `akamu status` and `akamu ca show`. Part of the table in
+// commands.ts, whose invariants apply.
 
 import { type Command, later } from './command.ts';
 import { JSON_OPTION, SERVER_OPTIONS } from './options.ts';

@@ -1,24 +1,24 @@
-// Questions to whoever sits at the terminal.
-// Invariant: nothing waits for an answer where nobody can give one; and a question takes its line and no
-// more, so that what was pasted with it is there for the next question, or for the shell.
+// Interactive prompts on the terminal.
+// Invariant: it never waits for input without a terminal. A prompt consumes only its own line, so
+// the rest of a paste is left for the next prompt or the shell.
 
 import { isatty, ReadStream } from 'node:tty';
 import { printable } from '../../io/printable.ts';
 
-/** The answer, without a line break; undefined when the reader gives up (Ctrl-C, Ctrl-D). */
+/** The answer without its newline; undefined if the user cancels (Ctrl-C, Ctrl-D). */
 export type Ask = (question: string) => Promise<string | undefined>;
 
 const [STDIN, STDERR] = [0, 2];
-/** Ctrl-C, Ctrl-D and the end of a line, as they are when somebody typed ahead at the shell. */
+/** The raw bytes of Ctrl-C, Ctrl-D and Enter, as they arrive in type-ahead from the shell. */
 const [CTRL_C, CTRL_D, LINE_FEED, CARRIAGE_RETURN] = [3, 4, 10, 13];
 const ENDS: readonly number[] = [LINE_FEED, CARRIAGE_RETURN];
 
-/** Undefined unless both ends of the conversation are a terminal. */
+/** Undefined unless both input and output are terminals. */
 export function terminal(): Ask | undefined {
   if (!isatty(STDIN) || !isatty(STDERR)) return undefined;
   return async (question) => {
     const { answer, isEarly } = await readLine(question);
-    // The terminal has shown it, if at all, before the question.
+    // Type-ahead was echoed before the prompt, if at all.
     if (answer === undefined || isEarly) process.stderr.write(`${printable(answer ?? '')}\n`);
     return answer;
   };
@@ -26,11 +26,11 @@ export function terminal(): Ask | undefined {
 
 interface Line {
   readonly answer: string | undefined;
-  /** It was there before the question. */
+  /** The line was typed before the prompt appeared. */
   readonly isEarly: boolean;
 }
 
-/** The terminal itself lets people correct the line, and keeps what is not read. */
+/** Relies on the terminal's own line editing, and leaves unread input in its buffer. */
 function readLine(question: string): Promise<Line> {
   return new Promise((resolve) => {
     const line: number[] = [];
@@ -48,16 +48,16 @@ function readLine(question: string): Promise<Line> {
       else line.push(byte);
       return !input.destroyed;
     };
-    // One byte at a time: what was read cannot be given back.
+    // Read one byte at a time, since input cannot be pushed back.
     const onread = { buffer: new Uint8Array(1), callback: take };
     const input = new ReadStream(STDIN, { onread } as ConstructorParameters<typeof ReadStream>[1]);
     process.once('SIGINT', giveUp);
     input.once('end', giveUp);
     input.once('error', giveUp);
-    // Whoever sees the question can answer, or give up.
+    // Prompt only now that an answer or a cancellation can be handled.
     process.stderr.write(question);
     input.resume();
-    // What waits already is read before the second of these.
+    // Input that is already buffered is read before the second callback runs.
     setImmediate(() =>
       setImmediate(() => {
         if (line.length === 0) isEarly = false;

@@ -1,4 +1,4 @@
-// Has openssl check the certificates and CRLs of a CA. Files are kept until the process ends.
+// Checks a CA's certificates and CRLs with openssl. Files are kept until the process exits.
 
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -28,7 +28,7 @@ export const door = {
   random: (length: number) => new Uint8Array(randomBytes(length)),
 };
 
-/** Runs openssl; its output, both streams, and whether it was content. */
+/** Runs openssl and returns its combined output and whether it succeeded. */
 export function openssl(...parameters: readonly string[]): { ok: boolean; output: string } {
   const { status, stdout, stderr } = spawnSync('openssl', parameters, { encoding: 'utf8' });
   return { ok: status === 0, output: `${stdout ?? ''}${stderr ?? ''}` };
@@ -90,7 +90,7 @@ export function interoperates(type: CaKeyType): void {
 
   const { serialNumber } = certificateFields(leaf);
   const entries = [{ serial: serialNumber, atMs: door.nowMs - 1000, reason: 1 }];
-  // RFC 5280 §6.3: the list of the root speaks for the issuing certificate.
+  // RFC 5280 §6.3: the root's CRL covers the issuing certificate.
   writeFileSync(path('root-crl.pem'), toPem('X509 CRL', ca.rootList!.der));
   const lists = ['-CRLfile', path('crl.pem'), '-CRLfile', path('root-crl.pem')];
   const checked = [...strict, '-crl_check_all', ...lists, path('leaf.pem')];

@@ -1,4 +1,4 @@
-// Runs a command line in this process and keeps what it writes.
+// Runs a command line in this process and captures its output.
 
 import type { Context } from '../command.ts';
 import { runCommandLine } from '../run.ts';
@@ -9,7 +9,7 @@ export interface CommandRun {
   readonly err: string;
 }
 
-/** `context` overrides the defaults. Its `print` sees each piece; what it throws ends the command. */
+/** `context` overrides the defaults. Its `print` sees each write, and can throw to stop the run. */
 export async function runCommand(
   args: readonly string[],
   { print = () => {}, ...context }: Partial<Context> = {},

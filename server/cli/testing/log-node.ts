@@ -1,5 +1,5 @@
-// A server of this host with a log, as far as auditors see it: what it serves to everybody, and what its
-// admin listener answers. Its certificates and the log are what a test makes of them.
+// A fake local server with an issuance log, as auditors see it: the public log endpoints and the
+// admin API. The test controls its certificates and its log.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
@@ -55,7 +55,7 @@ export class LogNode {
   readonly served = new ServedLog();
   readonly store = new MemoryStore();
   url = '';
-  /** Why its log does not grow. */
+  /** Why the log is stalled. */
   stopped: string | null = null;
   #servers: readonly Server[] = [];
 
@@ -93,7 +93,7 @@ export class LogNode {
     return node;
   }
 
-  /** Puts a file into the folder of the test, and answers its path. */
+  /** Writes a file in the test's folder and returns its path. */
   write(name: string, content: string): string {
     const path = join(this.folder, name);
     writeFileSync(path, content);
@@ -108,7 +108,7 @@ export class LogNode {
     return join(this.folder, name);
   }
 
-  /** Certificates that the node knows, and that its log takes in unless it is told not to. */
+  /** Adds certificates to the node and, unless `isLogged` is false, to its log. */
   async issue(certificates: readonly Uint8Array[], isLogged = true): Promise<void> {
     const known = certificates.map((der) => ({ der, serial: parseCertificate(der).serial }));
     const records = known.map(({ der, serial }): Record => {
