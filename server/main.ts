@@ -1,14 +1,14 @@
 #!/usr/bin/env node
-// The program `akamu`: joins the command line to the process, to the server and to the simulator.
-// Invariant: a composition root; no logic. The server and the simulator are loaded when a command
-// wants them: they take most of the time of a start.
+// The entry point of `akamu`: connects the command line to the process, server and simulator.
+// Invariant: a composition root with no logic. The server and the simulator are loaded on demand,
+// because they account for most of the startup time.
 
 import { isJournalStream } from '../io/log.ts';
 import { programVersion, runCommandLine } from './cli/run.ts';
 import { terminal } from './cli/terminal.ts';
 import { listenForSignals } from './host/signals.ts';
 
-// A reader that goes away (`akamu --help | head`, a log collector that ends) must not end us.
+// A closed pipe (`akamu --help | head`, or a log collector that exits) must not kill us.
 const left = new Set<NodeJS.WriteStream>();
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => left.add(stream));
 

@@ -1,7 +1,7 @@
 // Warns about flaws in a CA's chain that make clients reject its certificates: validity periods,
 // and the requirements of strict clients (RFC 5280 §4.2, OpenSSL's X509_V_FLAG_X509_STRICT).
 // Invariant: a CA created by Akamu causes no warning until it expires.
-// Not here: flaws that stop Akamu itself from using the CA (checks.ts).
+// Never here: flaws that stop Akamu itself from using the CA (checks.ts).
 
 import { equalBytes } from '../../core/lib/bytes.ts';
 import { type Certificate, subjectOf } from '../x509/certificate.ts';

@@ -1,7 +1,7 @@
 // The constraints that a CA's chain puts on leaves: names (RFC 5280 §4.2.1.10) and extended key
 // usages (§4.2.1.12, which all clients apply down the chain). Verifiers reject any violation.
 // Invariant: a constraint that cannot be represented here is made stricter, never looser.
-// Not here: checking a name (core/contract/name-constraints.ts).
+// Never here: checking a name (core/contract/name-constraints.ts).
 
 import { networkText } from '../../core/contract/ip-network.ts';
 import type { DottedOid } from '../../core/contract/issuance.ts';

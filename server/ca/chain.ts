@@ -1,7 +1,7 @@
 // Builds a CA's chain from the certificates in its files, which may be in any order, by following
 // their signatures.
 // Invariant: each certificate in a chain is signed by the next.
-// Not here: whether clients will accept the chain (chain-doubts.ts).
+// Never here: whether clients will accept the chain (chain-doubts.ts).
 
 import { createPublicKey, X509Certificate } from 'node:crypto';
 import { equalBytes } from '../../core/lib/bytes.ts';
@@ -109,7 +109,7 @@ function strangersIn(
   });
 }
 
-/** Warns that a parent's key, such as the root's, is configured as the issuing key. */
+/** Warns that key_file holds a parent's key, such as the root's, not the issuing key. */
 function keyAbove(issuing: Certificate, lower: Certificate): Doubt {
   const message = `the key in key_file belongs to ${subjectOf(issuing)}, not to ${subjectOf(lower)}`;
   return { message, fix: "set key_file to the intermediate CA's key" };

@@ -1,6 +1,6 @@
 // Reads a CA's keys and certificates from their files and checks that they form a usable CA.
 // Invariant: a CA that passes may sign certificates and CRLs, and matches its key.
-// Not here: locating or creating the files, or building the chain (chain.ts).
+// Never here: locating or creating the files, or building the chain (chain.ts).
 
 import { equalBytes } from '../../core/lib/bytes.ts';
 import { readCertificates, readPrivateKey } from '../../io/files/credentials.ts';

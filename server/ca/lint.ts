@@ -2,7 +2,7 @@
 // contents. A certificate cannot be taken back, and a faulty RSA signature would leak the CA key
 // (Boneh, DeMillo, Lipton 1997).
 // Invariant: every check reads the finished bytes, not the plan they were built from.
-// Not here: building certificates.
+// Never here: building certificates.
 
 import { type Identifier, identifierKey, sortIdentifiers } from '../../core/contract/identifier.ts';
 import { equalBytes } from '../../core/lib/bytes.ts';

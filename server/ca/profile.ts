@@ -1,6 +1,6 @@
 // The contents of our root, intermediate and leaf certificates (RFC 5280 §4, and the CA/Browser
 // Forum Baseline Requirements where they suit a private CA). Invariant: a leaf's plan is a function
-// of the order, the CSR, the issuer and the policy, so every node plans the same certificate. Not
+// of the order, the CSR, the issuer and the policy, so every node plans the same certificate. Never
 // here: signing and linting (lint.ts).
 
 import { createHmac, hash } from 'node:crypto';
@@ -188,7 +188,7 @@ export function wholeSecond(unixMs: number): number {
   return Math.floor(unixMs / SECOND_MS) * SECOND_MS;
 }
 
-/** How far a certificate may be backdated to allow for clock skew, which adds to its lifetime. */
+/** The extra lifetime allowed for a certificate that is backdated in case our clock is ahead. */
 export function leewayMs(validityMs: number): number {
   return 2 * graceOf(validityMs);
 }

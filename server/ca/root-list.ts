@@ -2,7 +2,7 @@
 // available, and lasts as long, because verifiers that check the whole chain reject everything once
 // it expires. It is stored in the certificate file so that it travels with the CA.
 // Invariant: each CRL has all entries of the previous one, and a higher number.
-// Not here: CRLs of leaf certificates (server/node/crl-source.ts).
+// Never here: CRLs of leaf certificates (server/node/crl-source.ts).
 
 import { CLOCK_GRACE_MS } from '../../core/lib/time.ts';
 import { fromPem } from '../../io/files/pem.ts';

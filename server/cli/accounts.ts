@@ -41,7 +41,7 @@ export async function listOrders(values: OptionValues, context: Context): Promis
   const fault = stateFault(values, ORDER_STATES);
   if (fault !== undefined) return misused(context, `akamu order list: ${fault}`);
   const query = given(values, ['name', 'account', 'state']);
-  // The last column is cut at the end of the line, so the reason for a failure goes before the names.
+  // The last column is truncated, so the failure reason goes before the names.
   const isFailed = query['state'] === 'invalid';
   const titles = isFailed ? ['ID', 'REASON', 'NAMES'] : ['ID', 'CREATED', 'STATE', 'NAMES'];
   return list<OrderItem>('order', '/admin/orders', query, titles, values, context, (item) => {

@@ -1,6 +1,6 @@
 // `akamu audit`: shows the audit log of all nodes, and verifies that no line was changed or
 // removed. Invariant: hash chains are verified here, from the stored lines, not by the queried
-// node. Not here: which events are logged (server/node/audit-log.ts).
+// node. Never here: which events are logged (server/node/audit-log.ts).
 
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';

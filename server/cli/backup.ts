@@ -1,5 +1,5 @@
 // `akamu backup` and `akamu restore`. Invariant: no existing file is overwritten without --force.
-// Not here: the contents of a backup (server/node/backup.ts).
+// Never here: the contents of a backup (server/node/backup.ts).
 
 import { existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';

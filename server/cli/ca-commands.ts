@@ -1,5 +1,5 @@
 // `akamu revoke`, `akamu account deactivate` and `akamu eab revoke`. Invariant: arguments are
-// validated before the server is called, and repeating a command is not an error. Not here: the
+// validated before the server is called, and repeating a command is not an error. Never here: the
 // effect on records (core/acme/commands.ts).
 
 import { nearest } from '../../core/lib/suggest.ts';

@@ -1,5 +1,5 @@
 // `akamu ca show`: one CA of the running server, with its chain and URLs. Invariant: it only reads.
-// Not here: collecting the data (server/records/authorities.ts).
+// Never here: collecting the data (server/records/authorities.ts).
 
 import { counted, DAY_MS } from '../../core/lib/time.ts';
 import { dayOf } from '../../io/printable.ts';

@@ -1,6 +1,6 @@
 // `akamu cert …`: finds, shows and revokes certificates, singly or in bulk.
 // Invariant: exactly the certificates that were shown and confirmed are revoked.
-// Not here: the search itself (server/records).
+// Never here: the search itself (server/records).
 
 import { counted, DAY_MS } from '../../core/lib/time.ts';
 import { dayOf, firstOf, printableData, wrap } from '../../io/printable.ts';

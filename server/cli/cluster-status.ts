@@ -1,6 +1,6 @@
 // `akamu cluster status`: the local node's view of the cluster, as text or JSON.
 // Invariant: it is read-only and reports only what the server returned.
-// Not here: the cluster's rules (core/cluster/commands.ts defines the response).
+// Never here: the cluster's rules (core/cluster/commands.ts defines the response).
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Config } from '../../io/config/index.ts';

@@ -143,9 +143,7 @@ class Reader {
     this.#command = commandOf(words, this.#commands);
   }
 
-  /**
-   * Suggests a command for swapped words, as in `list cert`, or the only one with this last word.
-   */
+  /** Suggests a command for swapped words (`list cert`), or the only one with this last word. */
   #turnedRound(last: string, first: string | undefined): string | undefined {
     if (this.words.length > 0) return undefined;
     const ending = this.#commands.filter(({ words }) => words.length > 1 && words.at(-1) === last);

@@ -87,9 +87,7 @@ export function textOption(values: OptionValues, name: string): string | undefin
   return typeof value === 'string' ? value : undefined;
 }
 
-/**
- * Loads a handler lazily, because its imports take longer to load than most commands take to run.
- */
+/** Loads a handler lazily, since its imports take longer than most commands take to run. */
 export function later(load: () => Promise<Command['run']>): Command['run'] {
   return async (values, context, rest) => (await load())(values, context, rest);
 }

@@ -1,6 +1,6 @@
 // `akamu completion`: prints a shell completion script for commands, options and values.
 // Invariant: it is generated from the command table, so it offers what the parser accepts.
-// Not here: shell syntax (shells.ts).
+// Never here: shell syntax (shells.ts).
 
 import { nearest } from '../../core/lib/suggest.ts';
 import { quote } from '../../io/config/error.ts';

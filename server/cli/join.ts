@@ -1,6 +1,6 @@
 // `akamu cluster join`: fetches the settings that a cluster shares from a running node, and writes
 // the configuration for a new machine. Invariant: it does not register this machine with any node
-// or transfer CA keys; for missing files it prints a copy command. Not here: which settings are
+// or transfer CA keys; for missing files it prints a copy command. Never here: which settings are
 // shared (io/config/shared.ts).
 
 import { existsSync } from 'node:fs';

@@ -1,6 +1,6 @@
 // `akamu log create`: generates the issuance log key on one node of a cluster that has no log yet.
 // Invariant: nothing is overwritten, and the running local node becomes the log's founder.
-// Not here: how the log uses the key (server/issuance-log).
+// Never here: how the log uses the key (server/issuance-log).
 
 import { randomBytes } from 'node:crypto';
 import { chownSync, statSync } from 'node:fs';

@@ -1,6 +1,6 @@
 // `akamu log verify`: audits a CA's issuance log, trusting only its anchor. Invariant: state is
-// saved only after a successful audit; a failure prints what to do and exits with 1. Not here: the
-// verification itself (server/issuance-log/audit.ts).
+// saved only after a successful audit; a failure prints what to do and exits with 1. Never here:
+// the verification itself (server/issuance-log/audit.ts).
 
 import { writeFileSync } from 'node:fs';
 import type { LogStatus } from '../../core/issuance-log/status.ts';
@@ -53,7 +53,7 @@ interface CertificatePage {
 const NAME = 'akamu log verify';
 /** At most this many serial numbers are listed; the rest are only counted. */
 const MAX_TOLD = 100;
-/** How many times the log may grow before a certificate counts as missing. */
+/** How many checkpoint intervals may pass before a certificate counts as missing. */
 const GRACE_INTERVALS = 2;
 /** Certificates are backdated by an hour. */
 const GRACE_MS = 3_600_000 + 300_000;

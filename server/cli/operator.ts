@@ -1,6 +1,6 @@
 // `akamu operator …`: manages the CA's operators and their roles.
 // Invariant: a token is printed once, alone on standard output, and is never stored.
-// Not here: what each role may do (server/admin/routes.ts).
+// Never here: what each role may do (server/admin/routes.ts).
 
 import { X509Certificate } from 'node:crypto';
 import { isRole, ROLES } from '../../core/contract/role.ts';

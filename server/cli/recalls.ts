@@ -1,6 +1,6 @@
 // `akamu recall …`: starts, shows and ends recalls, which ask clients to renew certificates now.
 // Invariant: exactly the certificates that were shown and confirmed are recalled.
-// Not here: carrying out a recall (server/jobs/recalls.ts).
+// Never here: carrying out a recall (server/jobs/recalls.ts).
 
 import { counted, DAY_MS } from '../../core/lib/time.ts';
 import { dayOf } from '../../io/printable.ts';

@@ -1,6 +1,6 @@
 // The URL and credentials that a command uses to call a node, if they are not the local defaults.
 // Invariant: a token is sent only to this host or over HTTPS, never in cleartext over a network.
-// Not here: the request (admin-client.ts).
+// Never here: the request (admin-client.ts).
 
 import { hostname } from 'node:os';
 import { readCertificates } from '../../io/files/credentials.ts';

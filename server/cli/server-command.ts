@@ -1,7 +1,7 @@
 // Shared code for commands that call the running server: finds it from its configuration, reports
 // errors, and prints the response.
 // Invariant: a response is printed as plain text, whatever control characters it contains.
-// Not here: individual commands, or HTTP (admin-client.ts).
+// Never here: individual commands, or HTTP (admin-client.ts).
 
 import {
   type Config,

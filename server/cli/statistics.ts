@@ -1,5 +1,5 @@
 // `akamu stats` and `akamu config show`: the running server's statistics and configuration.
-// Invariant: no secret is printed. Not here: counting (server/records/statistics.ts).
+// Invariant: no secret is printed. Never here: counting (server/records/statistics.ts).
 
 import { counted } from '../../core/lib/time.ts';
 import { dayOf } from '../../io/printable.ts';

@@ -1,5 +1,5 @@
 // `akamu status`: readiness, CAs, certificates and cluster of the running server on one screen.
-// Invariant: a part that the server withholds is null, and is never reported as healthy or as empty.
+// Invariant: a part that the server withholds is null, and is never shown as healthy or empty.
 
 import type { CaList } from '../admin/authorities.ts';
 import {

@@ -1,4 +1,4 @@
-// The list of ACME accounts, and the page of one. Invariant: contacts come from clients, and stay text.
+// The ACME account list and detail pages. Invariant: client-supplied contacts are escaped.
 
 import type { AccountDetails, AccountItem } from '../records/accounts.ts';
 import type { Page } from '../records/find.ts';

@@ -1,4 +1,4 @@
-// The audit log. Invariant: an event stays text, and lines wrap between its fields, not inside them.
+// The audit log page. Invariant: events are escaped, and wrap between fields, not inside them.
 
 import { withReasonName } from '../../core/object/revocation-reason.ts';
 import type { AuditLine } from '../records/audit.ts';

@@ -52,7 +52,7 @@ const ORDERS: readonly Choice[] = [
   ['true', 'Expiring first'],
 ];
 
-/** The query for the API. Akamu's own certificates are left out, unless the search could be for one. */
+/** The API query. It excludes Akamu's own certificates unless the search could be for one. */
 export function certificateQuery(query: URLSearchParams): URLSearchParams {
   const asked = new URLSearchParams(query);
   const isExact = ['serial', 'key', 'account'].some((name) => query.get(name));

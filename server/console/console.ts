@@ -1,6 +1,6 @@
-// Answers a browser at the admin listener: pages for operators, their style sheet and their script.
-// Invariant: every page has the strict policy, and whoever is not logged in gets the login and nothing
-// else. Never here: what a page shows (pages.ts).
+// Serves the web console on the admin listener: its pages, style sheet and script. Invariant: every
+// page has the strict Content-Security-Policy, and a visitor who is not logged in gets only the
+// login page. Never here: the contents of pages (pages.ts).
 
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -21,13 +21,13 @@ import { CLUSTER_STATUS, pageAt } from './pages.ts';
 import { UI } from './paths.ts';
 import { CONSOLE_POLICY, CONSOLE_STYLE } from './style.ts';
 
-/** Answers the questions of which a page is made. */
+/** Calls an admin route for the data that a page needs. */
 export type Ask = (
   message: IncomingMessage,
   targetsFor: (who: Caller) => readonly string[],
 ) => Promise<Answers>;
 
-/** The answer to a GET of a browser; undefined: there is no such page. */
+/** Handles a browser's GET; undefined if there is no such page. */
 export type Console = (
   path: string,
   message: IncomingMessage,
@@ -35,7 +35,7 @@ export type Console = (
 ) => Promise<WebResponse> | undefined;
 
 const SCRIPT = new URL('./script/main.js', import.meta.url);
-/** Also without the folder, as the link of a new server has it. */
+/** Also served without the console's prefix, as in the link that a new server prints. */
 const LOGIN = '/login';
 
 /** What pages say about the CA. */
@@ -61,7 +61,7 @@ export function openConsole(ca: () => CaFacts): Console {
   };
 }
 
-/** Whoever is asked for his token in clear sends it so, and a refusal comes too late. */
+/** No login form over cleartext: by the time we rejected the token, it would be exposed. */
 function login(message: IncomingMessage, back: string): WebResponse {
   if (isFromHere(message) || isEncrypted(message)) return document(200, loginPage(back));
   return refusal(IN_CLEAR, message);
@@ -86,7 +86,7 @@ async function render(
   if (hasOtherStart(answers.who)) return goTo(UI + LIMITED);
   const data = answers.results.map((result, at) => {
     if (statusOf(result) === 409 && page.asks[at] === CLUSTER_STATUS) return null;
-    // Characters that reorder what stands beside them would show another text than was sent.
+    // Bidirectional control characters could make text appear different from what was sent.
     return result.ok ? printableData(result.value) : undefined;
   });
   const [first] = answers.results;
@@ -98,7 +98,7 @@ async function render(
   return { ...shown, headers: [...shown.headers, ['Set-Cookie', cookie]] };
 }
 
-/** Renders a refusal as a page. */
+/** Renders an error response as a page. */
 function refusal(refused: Refusal, message: IncomingMessage): WebResponse {
   const path = backOf(message.url ?? '/');
   const { error, fix } = refused;
@@ -111,7 +111,7 @@ function refusal(refused: Refusal, message: IncomingMessage): WebResponse {
   return document(status, refusalPage(title, error, fix, path));
 }
 
-/** Where a search leads: what has the form of a serial number, a key or an account is taken for one. */
+/** Routes a search by whether the text looks like a serial number, a key or an account. */
 function found(text: string): WebResponse {
   const plain = text.trim();
   const serial = serialIn(plain);
@@ -129,7 +129,7 @@ function goTo(to: string): WebResponse {
   return { status: 303, headers: [['Location', to]], body: '', route: 'admin' };
 }
 
-/** A path of this server: whoever makes a link here must not lead people away. */
+/** Allows only local paths, to prevent an open redirect. */
 function backOf(path: string | null): string {
   return path !== null && /^\/(?![/\\])[\x21-\x7e]*$/.test(path) ? path : `${UI}/`;
 }
@@ -160,7 +160,7 @@ const COMMON = [
   ['Cross-Origin-Opener-Policy', 'same-origin'],
 ] as const;
 
-/** A picture of its own, which inherits no colour from a page. */
+/** A standalone image, which inherits no colour from the page. */
 function iconOf({ markup }: Html): string {
   return markup
     .replace('<svg ', '<svg xmlns="http://www.w3.org/2000/svg" ')

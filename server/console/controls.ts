@@ -1,5 +1,5 @@
 // Form fields, dialogs, and the buttons that copy and download.
-// Invariant: what a control does is in its attributes, which script/main.ts reads.
+// Invariant: a control's behaviour is declared in its attributes, which script/main.ts reads.
 
 import { type Html, html } from '../welcome/html.ts';
 import { pemText } from './format.ts';
@@ -27,7 +27,7 @@ export function dateField(query: URLSearchParams, name: string, title: string): 
   return html`<label>${title} <input type="date" name="${name}" value="${query.get(name) ?? ''}"></label>`;
 }
 
-/** The filters that are in use, out of those that only links set. */
+/** The active filters among those that only links can set. */
 export function activeFields(
   query: URLSearchParams,
   fields: readonly (readonly [name: string, title: string])[],
@@ -64,7 +64,7 @@ ${pemLink('Download PEM', `${name}.pem`, pem)}
 ${downloadLink('Download DER', `${name}.der`, der)}`;
 }
 
-/** A button that opens a dialog. On confirmation its fields are sent as JSON to `call`: method and path. */
+/** A button that opens a dialog, which submits its fields as JSON to `call` (method and path). */
 export function dialogOf(dialog: {
   readonly id: string;
   readonly button: string;

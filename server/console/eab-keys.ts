@@ -1,5 +1,5 @@
 // The list of EAB keys, with the dialogs that create and revoke them.
-// Invariant: no page holds an HMAC key; only the answer to its creation does.
+// Invariant: no page contains an HMAC key; only the response to its creation does.
 
 import type { BindingItem } from '../records/bindings.ts';
 import type { Page } from '../records/find.ts';

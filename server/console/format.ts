@@ -36,7 +36,7 @@ export function counted(count: number, noun: string): string {
 }
 
 export function capitalized(text: string): string {
-  // Such as dns-persist-01, which is a name.
+  // Names such as dns-persist-01 are not capitalized.
   return /^\w+-\w+-\d/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1);
 }
 
@@ -49,12 +49,12 @@ export function namesText(names: readonly string[], max: number = MAX_NAMES): st
   return names.slice(0, max).join(', ') + (more > 0 ? ` and ${more} more` : '');
 }
 
-/** As `akamu cert list` shortens it. Serial numbers from the issuance log are short, and differ at the end. */
+/** As `akamu cert list` shortens it. Issuance log serials are short, and differ at the end. */
 export function shortSerial(serial: string): string {
   return serial.length <= 16 ? serial : serial.slice(0, 12);
 }
 
-/** Pages get their data with control characters replaced, and that includes the line breaks of PEM. */
+/** Restores PEM line breaks, since pages get their data with control characters replaced. */
 export function pemText(pem: string): string {
   return pem.replaceAll('\uFFFD', '\n');
 }

@@ -9,10 +9,10 @@ import { LOGO } from '../welcome/logo.ts';
 import { roleName } from './format.ts';
 import { UI } from './paths.ts';
 
-/** Who looks at what. */
+/** The logged-in operator and the context of the page. */
 export interface Viewer {
   readonly who: Caller;
-  /** Of the default CA. */
+  /** The name of the default CA. */
   readonly caName: string;
   readonly path: string;
   readonly query: URLSearchParams;
@@ -121,8 +121,8 @@ ${lead === undefined ? undefined : html`<p class="lead">${lead}</p>`}
 }
 
 /**
- * Whether to offer a route, such as `POST /admin/revoke`. This only hides controls: the server checks the
- * role again.
+ * Whether to offer a route, such as `POST /admin/revoke`. This only hides controls: the server
+ * checks the role again.
  */
 export function may({ who }: Viewer, act: string): boolean {
   const route = ROUTES.find(({ method, path }) => `${method} ${path}` === act);

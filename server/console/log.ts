@@ -1,6 +1,6 @@
-// The issuance log: whether it is running, its latest checkpoint, its voters and cosigners, and the entry
-// of a certificate.
-// Invariant: a problem is stated in words. Never here: verifying the log (`akamu log verify` does).
+// The issuance log: whether it is running, its latest checkpoint, its voters and cosigners, and the
+// entry of a certificate. Invariant: a problem is stated in words. Never here: verifying the log
+// (`akamu log verify` does).
 
 import type { LogStatus, NoLog } from '../admin/schemas/log.ts';
 import { type Html, html } from '../welcome/html.ts';

@@ -1,13 +1,13 @@
-// The page on which an operator says who he is, and pages that only say that something is not possible.
-// Invariant: nothing here needs a login, and nothing says more than everybody may know.
-// Never here: whether a token is right (server/http/authentication.ts).
+// The login page, and error pages.
+// Invariant: nothing here needs a login or reveals anything that is not public.
+// Never here: checking tokens (server/http/authentication.ts).
 
 import { type Html, html } from '../welcome/html.ts';
 import { LOGO } from '../welcome/logo.ts';
 import { documentOf } from './frame.ts';
 import { UI } from './paths.ts';
 
-/** `back`: where to go then. The secret of a first login stands in the fragment, which no log sees. */
+/** `back`: where to go after login. The first-login secret is in the URL fragment, out of logs. */
 export function loginPage(back: string, reason?: string): Html {
   return documentOf(
     'Log in',

@@ -1,5 +1,5 @@
 // The list of operators, with the dialogs that add, change and disable them.
-// Invariant: no page holds a token; only the answer to its creation does.
+// Invariant: no page contains a token; only the response to its creation does.
 
 import { ROLES } from '../../core/contract/role.ts';
 import { type Html, html } from '../welcome/html.ts';

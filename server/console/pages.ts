@@ -1,6 +1,6 @@
-// Every page for operators: its address, of which answers it is made, and what makes it of them. The
-// answers are those of server/admin/routes.ts, for the role of whoever looks.
-// Invariant: a page shows nothing that its viewer could not ask for.
+// The table of console pages: each one's path, the admin routes that it reads, and its renderer.
+// The routes (server/admin/routes.ts) are called with the viewer's role.
+// Invariant: a page shows nothing that its viewer could not get from the API.
 
 import type { CaList } from '../admin/authorities.ts';
 import type { Statistics } from '../records/statistics.ts';
@@ -27,15 +27,15 @@ export interface Page {
   /** `*` stands for an id. */
   readonly path: string;
   readonly title: string;
-  /** Paths of routes; the id takes the place of `*`. The first one is given the query of the page. */
+  /** Route paths, with the id substituted for `*`. The first one gets the page's query. */
   readonly asks: readonly string[];
   /** Changes the query on its way to the first route. */
   readonly query?: (query: URLSearchParams) => URLSearchParams;
-  /** The JSON of each answer; undefined where all but the first was refused. */
+  /** Gets the JSON of each response; undefined for any after the first that was denied. */
   readonly render: (answers: readonly unknown[], viewer: Viewer) => Html;
 }
 
-/** A page that is made of one answer. */
+/** A page built from a single response. */
 function page<T>(
   path: string,
   title: string,
@@ -74,7 +74,7 @@ export const PAGES: readonly Page[] = [
   page('/operators', 'Operators', '/admin/operators', operatorsPage),
 ];
 
-/** The page of a path, with the id that stands in it as it was sent. */
+/** The page for a path, and the id in that path, still encoded. */
 export function pageAt(path: string): { readonly page: Page; readonly id: string } | undefined {
   for (const each of PAGES) {
     if (each.path === path) return { page: each, id: '' };

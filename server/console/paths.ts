@@ -1,4 +1,4 @@
-// Where the pages for operators are. The cookie of a session goes to no path beside /admin, since other
-// programs of the host may be reached at the same name.
+// The console's base path. The session cookie is limited to /admin, since other applications may be
+// served under the same host name.
 
 export const UI = '/admin/ui';

@@ -1,7 +1,7 @@
-// How the pages for operators look: the start page's style sheet, and what only they need. It is served
-// as a file, so no page has a style of its own and a strict policy lets in nothing else.
-// Invariant: text and marks stay readable (WCAG 2.2 AA) in light and dark, and nothing is told by colour
-// alone. Never here: anything that is configured.
+// The console's style sheet: the start page's, plus its own rules. It is served as a file, so pages
+// need no inline styles and a strict Content-Security-Policy can block everything else.
+// Invariant: text and marks stay readable (WCAG 2.2 AA) in light and dark themes, and no meaning is
+// conveyed by colour alone. Nothing here depends on the configuration.
 
 import { STYLE } from '../welcome/style.ts';
 
@@ -235,7 +235,7 @@ const NARROW = `
 
 export const CONSOLE_STYLE: string = `${STYLE}${BASE}${SHELL}${CONTROLS}${CONTENT}${TABLES}${CHARTS}${NARROW}`;
 
-/** No script or style but our own files, no other host, and no other site shows a page in a frame. */
+/** Allows only our own scripts and styles, no other hosts, and no framing by other sites. */
 export const CONSOLE_POLICY: string = [
   "default-src 'none'",
   "script-src 'self'",

@@ -1,4 +1,4 @@
-// Tables, lists of facts and pagination. Invariant: a row stays on one line unless a column says `wrap`.
+// Tables, detail lists and pagination. Invariant: a row is one line unless a column says `wrap`.
 
 import type { Page } from '../records/find.ts';
 import { type Html, html } from '../welcome/html.ts';
@@ -6,8 +6,8 @@ import type { Viewer } from './frame.ts';
 import { UI } from './paths.ts';
 
 /**
- * A title, with how its cells use the width. `wide` and `cut` share what the other columns leave, and end
- * in an ellipsis; `wrap` takes it all and wraps between words; `end` is aligned right.
+ * A title, with how its cells use the width. `wide` and `cut` share what the other columns leave,
+ * and end in an ellipsis; `wrap` takes it all and wraps between words; `end` is aligned right.
  */
 export type Column = string | readonly [title: string, look: 'wide' | 'cut' | 'wrap' | 'end'];
 export type Cell = Html | string | undefined;

@@ -1,17 +1,17 @@
-// Whether the clock of this machine can be right: it cannot be earlier than this program.
-// Invariant: a clock that is wrong only costs a start that would make a CA. Never here: the clocks of
-// other nodes (core/gossip/expiry-clock.ts).
+// A sanity check of the system clock: it cannot be earlier than this program's build date.
+// Invariant: a wrong clock blocks only a start that would create a CA.
+// Never here: other nodes' clocks (core/gossip/expiry-clock.ts).
 
 import { statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { dayOf } from '../../io/printable.ts';
 
-/** When this was written; packages of npm lose the dates of their files. */
+/** A lower bound on the build date, since npm packages lose their file timestamps. */
 const WRITTEN_MS = Date.UTC(2026, 11, 18);
-/** Who has just built it may be some hours ahead. */
+/** The build machine's clock may be some hours ahead. */
 const SLACK_MS = 86_400_000;
 
-/** Why no certificate of a CA should be made now; undefined when the clock may be right. */
+/** Why no CA certificate should be created now; undefined if the clock is plausible. */
 export function implausible(nowMs: number): string | undefined {
   const builtMs = Math.max(WRITTEN_MS, statSync(fileURLToPath(import.meta.url)).mtimeMs);
   if (nowMs >= builtMs - SLACK_MS) return undefined;

@@ -1,6 +1,6 @@
-// How much room the database of this node has: measured for dashboards, and said before it is gone.
-// A full disk stops a node, and a cluster's nodes fill at the same pace.
-// Invariant: one line when room gets short, one when there is enough again.
+// Monitors free space on the database's disk, for metrics and for an early warning. A full disk
+// stops a node, and all nodes of a cluster fill up at the same rate.
+// Invariant: it logs once when space runs low, and once when it recovers.
 
 import { statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -8,7 +8,7 @@ import type { Log } from '../../io/log.ts';
 import type { Metrics } from '../../io/metrics.ts';
 
 const EVERY_MS = 60_000;
-/** Parts of the disk that are free: below the first it is short, above the second no longer. */
+/** Free fractions of the disk: space is low below the first, and recovered above the second. */
 const SHORT = 0.05;
 const ENOUGH = 0.08;
 const BYTES_PER_MIB = 1_048_576;
@@ -18,7 +18,7 @@ export interface Room {
   readonly diskBytes: number;
 }
 
-/** Looks now and every minute; the answer ends it. */
+/** Checks now and every minute. Returns a function that stops it. */
 export function watchDisk(path: string, metrics: Metrics, log: Log): () => void {
   const judge = roomJudge(path, log);
   const measure = (): void => {
@@ -32,7 +32,7 @@ export function watchDisk(path: string, metrics: Metrics, log: Log): () => void 
     try {
       measure();
     } catch {
-      // The folder is gone, or its disk: the node finds that out by itself, says so, and waits.
+      // The folder or its disk is gone. The node detects that itself, logs it and waits.
     }
   };
   const timer = setInterval(look, EVERY_MS).unref();
@@ -46,7 +46,7 @@ export function roomOf(path: string): Room {
   return { freeBytes: bavail * bsize, diskBytes: blocks * bsize };
 }
 
-/** Says when room gets short, and when there is enough again. */
+/** Logs when space runs low and when it recovers. */
 export function roomJudge(path: string, log: Log): (room: Room) => void {
   let isShort = false;
   return ({ freeBytes, diskBytes }) => {

@@ -1,6 +1,5 @@
-// What the machine says of itself, as far as help for newcomers and first guesses need it.
-// Invariant: nothing here decides what a server does; whoever asks may be told otherwise by the
-// operator.
+// Information about this machine, for first-run help and suggested defaults.
+// Invariant: nothing here determines the server's behaviour; the operator can override every guess.
 
 import { spawnSync } from 'node:child_process';
 import { hostname, type NetworkInterfaceInfo } from 'node:os';
@@ -10,16 +9,16 @@ import { refusalOf } from '../../io/validate/address-policy.ts';
 import { type Interfaces, isLoopbackHost, ownAddresses } from '../../io/validate/own-addresses.ts';
 
 export interface Machine {
-  /** Those that others know it by. */
+  /** The addresses at which other machines can reach it. */
   readonly addresses: readonly string[];
-  /** The networks of those that are private. */
+  /** The networks of its private addresses. */
   readonly privateNetworks: readonly string[];
   readonly isRoot: boolean;
-  /** How `akamu` is called here. */
+  /** The command that runs `akamu` here. */
   readonly program: string;
 }
 
-/** It may have to ask a DNS server that does not answer. */
+/** The lookup may hang on an unresponsive DNS server. */
 const NAME_MS = 2_000;
 
 export function thisMachine(interfaces?: Interfaces): Machine {
@@ -32,16 +31,16 @@ export function thisMachine(interfaces?: Interfaces): Machine {
   };
 }
 
-/** As its network calls it, with the domain where that is known. */
+/** The host name, fully qualified if the domain is known. */
 export function machineName(): string {
-  // Node.js has no way to ask for it.
+  // Node.js has no API for the fully qualified name.
   const { stdout } = spawnSync('hostname', ['-f'], { encoding: 'utf8', timeout: NAME_MS });
   const name = (stdout ?? '').trim().toLowerCase();
   const isUsable = readDnsName(name).ok && !isLoopbackHost(name.split('.')[0]!);
   return isUsable ? name : hostname().toLowerCase();
 }
 
-/** In a clone `akamu` is no command, but a script of package.json. */
+/** In a git clone, `akamu` is a package.json script and not a command. */
 function isRunByNpm(): boolean {
   return ['start', 'akamu'].includes(process.env['npm_lifecycle_event'] ?? '');
 }
@@ -49,7 +48,7 @@ function isRunByNpm(): boolean {
 function privateNetwork({ address, cidr }: NetworkInterfaceInfo): readonly string[] {
   const own = parseNetwork(cidr ?? address);
   if (own === undefined || refusalOf(address, false)?.optional !== true) return [];
-  // Clouds give a machine a network of one, which says nothing of its neighbours.
+  // Cloud hosts often have a single-address network, which says nothing about their neighbours.
   const [narrowest, instead] = own.prefix.length === 4 ? [29, 16] : [64, 64];
   const bits = own.bits <= narrowest ? own.bits : instead;
   return [networkText(withoutHost({ ...own, bits }))];

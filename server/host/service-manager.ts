@@ -1,8 +1,7 @@
-// What systemd hears of the service (sd_notify(3)): that it is ready, reads its configuration again,
-// stops, and is alive. Node.js has no datagrams on Unix sockets, so systemd's own `systemd-notify`
-// sends them: a process of some milliseconds, twice in the time of a watchdog.
-// Invariant: messages arrive in the order in which they are told; a failure to tell one is logged once
-// and stops nobody.
+// Sends systemd the ready, reloading, stopping and watchdog notifications (sd_notify(3)). Node.js
+// has no Unix datagram sockets, so we run `systemd-notify`, which takes a few milliseconds, twice
+// per watchdog period.
+// Invariant: messages arrive in order. A failure to send is logged once and is never fatal.
 
 import { execFile } from 'node:child_process';
 import type { Log } from '../../io/log.ts';
@@ -25,7 +24,7 @@ export class ServiceManager {
     this.#log = log;
   }
 
-  /** From now on it is also told that the service lives: by the loop that serves the clients. */
+  /** Also starts the watchdog pings, which run on the event loop that serves clients. */
   ready(): void {
     this.#tell('READY=1');
     if (this.#watchdogMs === undefined) return;
@@ -68,7 +67,7 @@ export class ServiceManager {
   }
 }
 
-/** Undefined where no watchdog waits for this very process. */
+/** Undefined unless a watchdog is set for this process. */
 function watchdogMs({ WATCHDOG_USEC, WATCHDOG_PID }: Environment): number | undefined {
   if (WATCHDOG_PID && WATCHDOG_PID !== String(process.pid)) return undefined;
   const ms = Number(WATCHDOG_USEC) / 1000;

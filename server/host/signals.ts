@@ -1,17 +1,17 @@
-// Signals to the server, from its first moment to its last. PID 1 of a container gets only those that
-// somebody listens for: the kernel drops all others, and the container is killed after ten seconds.
-// Invariant: no signal is lost once this was called.
+// Signal handlers for the server's whole lifetime. As PID 1 in a container, a process gets only the
+// signals that it handles: the kernel drops the rest, and the container is killed after ten
+// seconds. Invariant: no signal is lost once the handlers are installed.
 
 export interface Signals {
   onStop: (signal: string) => void;
   onHangUp: () => void;
 }
 
-/** A second signal of a kind to stop ends the process at once. */
+/** A repeated stop signal ends the process immediately. */
 export function listenForSignals(): Signals {
   const signals: Signals = {
     onStop: () => process.exit(0),
-    // A start reads the configuration anyway.
+    // Startup reads the configuration anyway.
     onHangUp: () => {},
   };
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {

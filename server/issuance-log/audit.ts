@@ -1,10 +1,8 @@
-// Follows a log: reads what is new since the last look, and proves that nothing before has changed, that
-// everything is signed, and that tiles, entries and checkpoint say the same.
-//
-// The tree is grown again from the edge that was remembered. If its hash is the signed one at the end,
-// every entry is as it was when the log's key signed, and all that was seen before is still there.
-//
-// Invariant: only the anchor is trusted. Memory is that of some tiles, however long the log is.
+// Audits a log: reads the entries added since the last audit, and verifies that earlier ones are
+// unchanged, that everything is signed, and that tiles, entries and checkpoint agree. The tree is
+// extended from its saved right edge. If the resulting root hash is the signed one, every entry is
+// as the log's key signed it, and all previously seen entries are still present.
+// Invariant: only the anchor is trusted. Memory use is a few tiles, however long the log is.
 
 import { readEntry } from '../../core/issuance-log/entry.ts';
 import { FORMAT } from '../../core/issuance-log/format.ts';
@@ -22,30 +20,30 @@ import { readBundle, type TileName, tilePath, widthIn } from './resources.ts';
 import { edgeHash, type Seen } from './seen.ts';
 import type { LogSource } from './source.ts';
 
-/** Entries of one tile, as they were read and proven to be in the tile. */
+/** The entries of one tile, verified against its hashes. */
 export interface Passage {
-  /** The place of the first one. */
+  /** The index of the first entry. */
   readonly start: number;
   readonly entries: readonly Uint8Array[];
   readonly hashes: readonly Uint8Array[];
 }
 
 const { tileWidth, hashBytes } = FORMAT;
-/** Tiles that are asked for at a time. */
+/** How many tiles are fetched concurrently. */
 const AHEAD = 6;
 
 export interface Look {
   readonly source: LogSource;
   readonly authority: LogAuthority;
-  /** What was found when somebody looked last. */
+  /** The state saved by the previous audit. */
   readonly seen?: Seen | undefined;
-  /** Reads from the beginning again, and not only what is new. */
+  /** Rereads the whole log, not just the new entries. */
   readonly isWhole?: boolean;
-  /** Sees all entries that are read. */
+  /** Called with all entries that are read. */
   readonly visit?: (passage: Passage) => void;
 }
 
-/** Answers what to remember of the log. Rejects with a LogFault. */
+/** Returns the state to save for the next audit. Rejects with a LogFault. */
 export async function auditLog(look: Look): Promise<Seen> {
   const { seen } = look;
   const signed = await newestCheckpoint(look);
@@ -60,7 +58,7 @@ export async function auditLog(look: Look): Promise<Seen> {
   } catch (error) {
     const isDamaged = error instanceof LogFault && error.kind === 'damaged';
     if (!isDamaged || seen === undefined) throw error;
-    // A log that is good from its beginning, and does not go on from what was seen, is another one.
+    // A log that is valid on its own but does not extend the saved state has forked.
     const { source, authority } = look;
     const other = await auditLog({ source, authority }).catch(() => undefined);
     if (other === undefined) throw error;
@@ -69,7 +67,7 @@ export async function auditLog(look: Look): Promise<Seen> {
   }
 }
 
-/** The tree of so many entries. Each tile that is served is compared. */
+/** Builds the tree up to `size` entries, checking each served tile against it. */
 async function grownEdge(look: Look, size: number): Promise<Edge> {
   const { source, seen, isWhole = false, visit = () => {} } = look;
   const from = isWhole ? 0 : (seen?.size ?? 0);
@@ -78,7 +76,7 @@ async function grownEdge(look: Look, size: number): Promise<Edge> {
     const { start, hashes } = passage;
     const known = Math.max(0, from - start);
     edge.requireSame(passage, known);
-    // Up to where somebody has looked before the tree has to be that of then.
+    // At the previously audited size, the tree must have the saved hash.
     const before = Math.min(hashes.length, Math.max(known, (seen?.size ?? 0) - start));
     const full = [...edge.grow(hashes.slice(known, before))];
     if (seen && edge.size === seen.size && !equalBytes(edge.hash, seen.hash)) {
@@ -93,7 +91,7 @@ async function grownEdge(look: Look, size: number): Promise<Edge> {
   return edge;
 }
 
-/** The part of the tree that grows: the tiles that are not full, by level. */
+/** The right edge of the tree: the partial tile at each level. */
 class Edge {
   readonly #hashes: Uint8Array[];
   size: number;
@@ -113,7 +111,7 @@ class Edge {
     return edgeHash(this.tiles, this.size);
   }
 
-  /** Takes entries of one tile, and answers the tiles that are full now. */
+  /** Appends entries of one tile, and returns the tiles that became full. */
   grow(entries: readonly Uint8Array[]): readonly Tile[] {
     const tiles = { sha256, read: (level: number) => this.#hashes[level]! };
     const changed = grown(tiles, this.size, entries);
@@ -125,7 +123,7 @@ class Edge {
     return full;
   }
 
-  /** So many entries of a passage were seen before. */
+  /** Checks the first `known` entries, which were seen before. */
   requireSame({ start, hashes }: Passage, known: number): void {
     const before = this.#hashes[0] ?? new Uint8Array();
     const other = hashes.slice(0, known).findIndex((hash, at) => {
@@ -136,7 +134,7 @@ class Edge {
   }
 }
 
-/** The checkpoint, signed by the log's key. A server that is behind another one gets some time. */
+/** The checkpoint, signed by the log's key. A lagging server gets some time to catch up. */
 async function newestCheckpoint({
   source,
   authority,
@@ -156,7 +154,7 @@ async function newestCheckpoint({
   }
   if (seen === undefined || checkpoint.size >= seen.size) return checkpoint;
   const what = `the log has ${checkpoint.size} entries, but previously had ${seen.size}`;
-  // Each checkpoint stays true: an older one is no proof of anything.
+  // An old checkpoint stays valid, so being served one does not prove misbehaviour.
   throw new LogFault('shorter', what);
 }
 
@@ -188,14 +186,14 @@ export function signedCheckpoint(
   return { ...checkpoint.value, note: text };
 }
 
-/** All tiles that have entries from `from` on, some of them asked for ahead. */
+/** Yields all tiles with entries from `from` on, prefetching a few. */
 async function* passages(source: LogSource, from: number, size: number): AsyncGenerator<Passage> {
   const underWay: Promise<Passage>[] = [];
   let next = Math.floor(from / tileWidth);
   for (;;) {
     for (; underWay.length < AHEAD && next * tileWidth < size && from < size; next++) {
       const reading = readPassage(source, next, size);
-      // Those behind one that fails are never waited for.
+      // After one fetch fails, the later ones are never awaited.
       reading.catch(() => {});
       underWay.push(reading);
     }
@@ -232,7 +230,7 @@ async function readPassage(source: LogSource, index: number, size: number): Prom
   throw new LogFault('unknown', `entry ${start + strange} of the log has an unknown type`);
 }
 
-/** The bytes of a tile. One that has grown meanwhile may be there only as a whole. */
+/** The bytes of a tile. A partial tile that has since filled up may exist only in full. */
 async function readTile(source: LogSource, name: TileName): Promise<Uint8Array> {
   const bytes = await source.patiently(async () => {
     const found = await source.read(tilePath(name));

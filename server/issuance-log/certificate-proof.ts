@@ -1,7 +1,7 @@
-// The signature value of a Merkle Tree certificate (MTC, Certificate Format): a way from its entry to a
-// subtree of the log, and who has signed that. And how it is checked (MTC, Verifying Certificate
-// Signatures), which takes the place of checking a signature and of nothing else.
-// Invariant: whoever checks follows the draft step by step and needs nothing but the anchor.
+// The signature value of a Merkle Tree Certificate (MTC, Certificate Format): an inclusion proof
+// from its entry to a subtree of the log, and the subtree's signatures. Verifying it (MTC,
+// Verifying Certificate Signatures) replaces the usual signature check and nothing else.
+// Invariant: verification follows the draft step by step and needs only the anchor.
 // Never here: whether a certificate is expired or revoked.
 
 import {
@@ -27,11 +27,11 @@ import { refuse } from '../x509/refusal.ts';
 import { isSubtreeSigned } from './cosignature.ts';
 
 export interface CertificateProof {
-  /** Those of the entry. */
+  /** The log entry's extensions. */
   readonly extensions: readonly EntryExtension[];
   readonly subtree: Interval;
   readonly inclusion: Proof;
-  /** By the binary form of the cosigner's id, in ascending order. */
+  /** Sorted in ascending order by the binary form of the cosigner's id. */
   readonly signatures: readonly SubtreeSignature[];
 }
 
@@ -91,7 +91,7 @@ function compareIds(a: Uint8Array, b: Uint8Array): number {
   return a.length - b.length || compareBytes(a, b);
 }
 
-/** What stands in the log for a certificate in DER, signed or proven. Throws Refusal or DerError. */
+/** The log entry for a DER certificate, signed or MTC. Throws Refusal or DerError. */
 export function entryOf(der: Uint8Array): Uint8Array {
   const certificate = parseCertificate(der);
   if (!isFromLog(certificate)) return certificateEntry(sha256, der);
@@ -101,7 +101,7 @@ export function entryOf(der: Uint8Array): Uint8Array {
     : provenEntry(certificate, proof);
 }
 
-/** All that can stand in a log for it: one that has not proven it has it among the ordinary ones. */
+/** Its possible entries: a log that did not issue an MTC records it as an ordinary certificate. */
 export function entriesFor(der: Uint8Array): readonly Uint8Array[] {
   const [own, ordinary] = [entryOf(der), certificateEntry(sha256, der)];
   return equalBytes(own, ordinary) ? [own] : [own, ordinary];
@@ -111,7 +111,7 @@ function provenEntry({ tbs }: Certificate, { extensions }: CertificateProof): Ui
   return encodeEntry({ extensions, type: FORMAT.certificateEntry, data: logEntryOf(tbs) });
 }
 
-/** Why the log's CA does not vouch for a certificate; undefined if it does. */
+/** Why a certificate's proof is invalid for this log's CA; undefined if it is valid. */
 export function faultOfProof(
   authority: LogAuthority,
   certificate: Certificate,

@@ -1,12 +1,12 @@
-// Checkpoints (c2sp.org/tlog-checkpoint): which log, how many entries, and the hash over all of them.
-// Invariant: a checkpoint has one text.
+// Checkpoints (c2sp.org/tlog-checkpoint): a log's origin, size and root hash.
+// Invariant: a checkpoint has exactly one text encoding.
 
 import { isHash } from '../../core/issuance-log/tree-hash.ts';
 import { fromBase64, toBase64 } from '../../core/lib/bytes.ts';
 import type { Reading } from '../../core/lib/json.ts';
 
 export interface Checkpoint {
-  /** What the log is called. */
+  /** The log's name. */
   readonly origin: string;
   readonly size: number;
   readonly hash: Uint8Array;
@@ -16,7 +16,7 @@ export function checkpointText({ origin, size, hash }: Checkpoint): string {
   return `${origin}\n${size}\n${toBase64(hash)}\n`;
 }
 
-/** Lines that others may have added say nothing here. Reasons complete "…: ". */
+/** Ignores extension lines. Error reasons are written to follow "…: ". */
 export function readCheckpoint(text: string): Reading<Checkpoint> {
   const [origin = '', size = '', base64 = '', ...more] = text.split('\n');
   const hash = fromBase64(base64);

@@ -1,7 +1,7 @@
-// What the log's key and outside cosigners sign (MTC, Signature Format; c2sp.org/tlog-cosignature,
-// ML-DSA-44): that a subtree of a log has a hash. A checkpoint is the subtree of all entries.
-// Invariant: a signature names cosigner and log, so it means nothing for another one. Never here:
-// Ed25519 signatures, which cannot sign subtrees; what a signer has to have checked before.
+// The statement that the log's key and external cosigners sign: that a subtree has a given hash
+// (MTC, Signature Format; c2sp.org/tlog-cosignature, ML-DSA-44). A checkpoint is the whole tree.
+// Invariant: a signature is bound to its cosigner and log. Never here: Ed25519 signatures, which
+// cannot sign subtrees, or the checks that must precede signing.
 
 import { FORMAT } from '../../core/issuance-log/format.ts';
 import { FieldReader, uint, vector } from '../../core/issuance-log/presentation.ts';
@@ -12,7 +12,7 @@ import { verifyMlDsa } from '../../io/crypto/ml-dsa.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import type { NoteSignature } from './note.ts';
 
-/** Who signs, as those know it who check. */
+/** A cosigner's public identity. */
 export interface Cosigner {
   /** Trust anchor id. */
   readonly id: string;
@@ -20,7 +20,7 @@ export interface Cosigner {
   readonly publicKey: Uint8Array;
 }
 
-/** Who signs, with the means to do it. */
+/** A cosigner that can sign. */
 export interface SigningCosigner extends Cosigner {
   readonly sign: (message: Uint8Array) => Uint8Array;
 }
@@ -31,7 +31,7 @@ export interface Subtree extends Interval {
 
 const LABEL = toUtf8('subtree/v1\n\0');
 
-/** A signature for certificates: it says nothing of when, nor that this is the whole log. */
+/** A signature for certificates. It has no timestamp and does not claim to cover the whole log. */
 export function signSubtree(cosigner: SigningCosigner, log: string, subtree: Subtree): Uint8Array {
   return cosigner.sign(cosignedMessage(cosigner.id, log, subtree, 0));
 }
@@ -46,7 +46,7 @@ export function isSubtreeSigned(
   return verifyMlDsa('ml-dsa-44', cosigner.publicKey, message, signature);
 }
 
-/** A line of a checkpoint: at this second, these were all entries. `log` is the log's id. */
+/** A checkpoint signature line: at this second, this was the whole log. `log` is its id. */
 export function signCheckpoint(
   cosigner: SigningCosigner,
   log: string,
@@ -58,7 +58,7 @@ export function signCheckpoint(
   return { name: nameOf(cosigner.id), keyId: keyIdOf(cosigner), signature };
 }
 
-/** When the cosigner has signed the checkpoint, in Unix seconds; undefined if it has not. */
+/** When the cosigner signed the checkpoint, in Unix seconds; undefined if it did not. */
 export function signedAt(
   cosigner: Cosigner,
   log: string,
@@ -74,7 +74,7 @@ export function signedAt(
   return isGood ? secs : undefined;
 }
 
-/** Whether a line of a note is by this key; only then has its signature to be good. */
+/** Whether a note's signature line names this key. Only then must it verify. */
 export function isBy(cosigner: Cosigner, { name, keyId }: NoteSignature): boolean {
   return name === nameOf(cosigner.id) && equalBytes(keyId, keyIdOf(cosigner));
 }

@@ -1,5 +1,5 @@
-// What can be wrong with a log that an auditor reads, and what to do then.
-// Invariant: every fault is one of these, so a program that runs the auditor can tell them apart.
+// The faults that an auditor can find in a log, and what to do about each.
+// Invariant: every fault has one of these kinds, so that scripts can tell them apart.
 
 import { OperatorError } from '../../io/operator-error.ts';
 
@@ -20,9 +20,9 @@ export type LogFaultKind = keyof typeof LOG_FAULTS;
 export class LogFault extends OperatorError {
   override readonly name = 'LogFault';
   readonly kind: LogFaultKind;
-  /** What was found, as a sentence without its end. */
+  /** The finding, as a sentence without its period. */
   readonly what: string;
-  /** A checkpoint that is good by itself, and contradicts another. */
+  /** A valid checkpoint that contradicts another. */
   readonly evidence: string | undefined;
 
   constructor(kind: LogFaultKind, what: string, evidence?: string) {

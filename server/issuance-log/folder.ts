@@ -1,6 +1,6 @@
-// What the system refuses in the folder of the log's key: a right that is missing, a disk that is full or
-// mounted read-only. It stops the log alone, and may be mended while the server runs.
-// Invariant: what is wrong with the contents of a file is another error.
+// File system errors in the log key's folder, such as a missing permission or a full or read-only
+// disk. They stop only the log, and can be fixed while the server runs.
+// Invariant: invalid file contents are reported as a different error.
 
 import { errorCode, errorMessage } from '../../core/lib/errors.ts';
 import { OperatorError } from '../../io/operator-error.ts';
@@ -9,7 +9,7 @@ export class FolderFault extends OperatorError {
   override readonly name = 'FolderFault';
 }
 
-/** Throws a FolderFault, with these words before the reason, for what the system refuses to `act`. */
+/** Runs `act`, turning a system error into a FolderFault whose message starts with `what`. */
 export function inFolder<T>(what: string, act: () => T): T {
   try {
     return act();
@@ -23,7 +23,7 @@ export function folderFault(what: string, error: unknown): FolderFault {
   return new FolderFault(`${what}: ${errorMessage(error)}`, { cause: error });
 }
 
-/** Whether the system has said no, here or in what led to this. */
+/** Whether this error, or one of its causes, came from the operating system. */
 function isRefusal(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   return /^(?:ERR_FS_)?E[A-Z]+$/.test(errorCode(error) ?? '') || isRefusal(error.cause);

@@ -1,5 +1,5 @@
-// The log of a node, opened: its names, its certificate, and the signatures that it is asked for.
-// Invariant: what it signs is a function of the order and the key, so nodes of one cluster sign alike.
+// A node's opened issuance log: its identifiers, its certificate, and its signing operations.
+// Invariant: signatures depend only on the request and the key, so all nodes sign identically.
 
 import { hash } from 'node:crypto';
 import type { LogOrder, LogPolicy, SignedLog } from '../../core/contract/log.ts';
@@ -15,10 +15,10 @@ import { writeNote } from './note.ts';
 
 export interface IssuanceLog {
   readonly policy: LogPolicy;
-  /** Of the certificate that auditors and relying parties trust, PEM. */
+  /** The certificate that auditors and relying parties trust, in PEM. */
   readonly anchorPem: string;
   readonly cosigner: SigningCosigner;
-  /** Trust anchor id of the log, which is not that of its CA. */
+  /** Trust anchor id of the log, which differs from its CA's. */
   readonly logId: string;
   readonly sign: (order: LogOrder) => SignedLog;
 }
@@ -26,16 +26,16 @@ export interface IssuanceLog {
 export interface LogSettings {
   /** Trust anchor id of the CA. */
   readonly id: string;
-  /** Where its logs are served, without a slash at the end. */
+  /** The base URL of its logs, without a trailing slash. */
   readonly url: string;
   readonly intervalMs: number;
 }
 
-/** A CA numbers its logs from 1, and this one has no other. */
+/** A CA numbers its logs from 1, and ours has only one. */
 const NUMBER = 1;
 /**
- * No time: the signature would say that the log was never larger at that moment, and another node with
- * the same key may be ahead.
+ * No timestamp: it would claim that the log was no larger at that time, but another node with the
+ * same key may be ahead.
  */
 const TIMELESS = 0;
 

@@ -1,6 +1,6 @@
-// The file with the log's key, beside the key of the CA: the key in PEM, and above it the node that has
-// made it, which votes on the first entries. All nodes of a cluster have the same file.
-// Invariant: a key is made once for a cluster, and one that is there is never replaced.
+// The log's key file, stored next to the CA key: the id of the founding node, which votes on the
+// first entries, followed by the key in PEM. All nodes of a cluster have the same file.
+// Invariant: the key is generated once per cluster, and an existing one is never replaced.
 
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -13,7 +13,7 @@ import { votesFile } from './vote-file.ts';
 
 export interface LogKey {
   readonly key: CaKey;
-  /** Id of the node that has made it. */
+  /** Id of the node that generated the key. */
   readonly founder: string;
 }
 
@@ -37,8 +37,8 @@ export function readLogKey(path: string): LogKey | undefined {
 }
 
 /**
- * Makes the key of a new log. Throws an OperatorError if there is one. The file of the votes begins with
- * it: without one, a founder that dies after its very first vote could not tell whether there were more.
+ * Generates a new log's key; throws an OperatorError if one exists. Also creates the vote file, or
+ * a founder that crashed after its first vote could not tell whether it had cast more.
  */
 export function makeLogKey(path: string, founder: string, random: RandomBytes): LogKey {
   if (existsSync(path)) {
@@ -48,7 +48,7 @@ export function makeLogKey(path: string, founder: string, random: RandomBytes): 
   const content =
     'Issuance log key. ' +
     `Every node in the cluster needs an exact copy of this file.\nFounder: ${founder}\n`;
-  // What an interrupted start has left was never used.
+  // A file left by an interrupted start was never used.
   dropPending(path);
   const votes = votesFile(dirname(path));
   dropPending(votes);

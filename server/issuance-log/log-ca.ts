@@ -1,8 +1,8 @@
-// The CA that issues through the log. It answers a first request with the entry that has to be in the
-// log, and the next one, which has the proof that it is, with the certificate. Its lists of revoked
-// certificates are signed with the key of the log.
-// Invariant: entry and certificate are functions of the order, so nodes that issue for one order make
-// the same.
+// The CA that issues Merkle Tree Certificates. The first issue request returns the entry to log;
+// the second, which carries the inclusion proof, returns the certificate. Its CRLs are signed with
+// the log's key.
+// Invariant: the entry and the certificate depend only on the order, so all nodes produce the same
+// ones.
 
 import type { IssueAnswer, IssueRequest, LogProof } from '../../core/contract/issuance.ts';
 import { LOG_CA } from '../../core/contract/log.ts';
@@ -24,12 +24,12 @@ import { demand } from '../x509/refusal.ts';
 import { encodeProof, faultOfProof } from './certificate-proof.ts';
 
 export interface LogCa {
-  /** For its revocation lists and answers about single certificates. It signs none itself. */
+  /** For its CRLs and OCSP responses. It signs no certificates itself. */
   readonly authority: OpenedCa;
   readonly issue: (request: IssueRequest) => IssueAnswer;
 }
 
-/** `config`: of the CA that issues to everybody, whose validity holds here as well. */
+/** `config`: that of the default CA, whose validity period also applies here. */
 export function openLogCa(config: CaConfig, key: CaKey, anchorPem: string): LogCa {
   const anchor = fromPem(anchorPem)[0]!.der;
   const issuer = makeIssuer(key, anchor);
@@ -38,7 +38,7 @@ export function openLogCa(config: CaConfig, key: CaKey, anchorPem: string): LogC
   const leaf: LeafAuthority = {
     issuer,
     policy: leafPolicy(own, authority.limits),
-    // Its serial numbers are places in the log.
+    // Unused: its serial numbers come from log indexes.
     serialSecret: new Uint8Array(32),
     ownKeys: authority.spkiHashes,
   };
@@ -47,7 +47,7 @@ export function openLogCa(config: CaConfig, key: CaKey, anchorPem: string): LogC
   return {
     authority: {
       ...authority,
-      // A client gets its certificate alone: who can check it has the anchor.
+      // No chain is served: a client that can verify the certificate has the anchor.
       chainPem: '',
       heirs: [],
       issue: () => ({ ok: false, problem: 'serverInternal', detail }),
@@ -81,7 +81,7 @@ function encoded({ id }: LogAuthority, proof: LogProof): Uint8Array {
   });
 }
 
-/** The issuer whose signature is the proof in this certificate. */
+/** An issuer that verifies this certificate's proof in place of a signature. */
 function proving(issuer: Issuer, authority: LogAuthority, der: Uint8Array): Issuer {
   const verify = (): boolean => faultOfProof(authority, parseCertificate(der)) === undefined;
   return { ...issuer, key: { ...issuer.key, signatureAlgorithm: PROOF_ALGORITHM, verify } };

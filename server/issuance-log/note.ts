@@ -1,25 +1,25 @@
-// Signed notes (c2sp.org/signed-note): a text, and below it a line for each signature.
-// Invariant: what is read here is written again as the same bytes. Never here: what a text says, and
-// whether a signature holds.
+// Signed notes (c2sp.org/signed-note): a text followed by one line per signature.
+// Invariant: parsing and re-encoding a note gives the same bytes.
+// Never here: interpreting the text or verifying signatures.
 
 import { concatBytes, fromBase64, toBase64 } from '../../core/lib/bytes.ts';
 import { bad, type Reading } from '../../core/lib/json.ts';
 
 export interface Note {
-  /** With the newline at its end. */
+  /** Includes the trailing newline. */
   readonly text: string;
   readonly signatures: readonly NoteSignature[];
 }
 
 export interface NoteSignature {
-  /** Of the key, by those who made it. */
+  /** The key's name, chosen by its owner. */
   readonly name: string;
-  /** Four bytes that tell keys of one name apart. */
+  /** Four bytes that distinguish keys with the same name. */
   readonly keyId: Uint8Array;
   readonly signature: Uint8Array;
 }
 
-/** The text asks for 16 at least. */
+/** The specification requires support for at least 16. */
 const MAX_SIGNATURES = 64;
 const KEY_ID_BYTES = 4;
 const LINE = /^— ([^\s+]+) ([A-Za-z0-9+/]+={0,2})$/u;
@@ -31,12 +31,12 @@ export function writeNote({ text, signatures }: Note): string {
   return `${text}\n${signatures.map(signatureLine).join('')}`;
 }
 
-/** As it stands in a note, and in what cosigners answer. */
+/** A signature line, as in a note or a cosigner's response. */
 export function signatureLine({ name, keyId, signature }: NoteSignature): string {
   return `— ${name} ${toBase64(concatBytes(keyId, signature))}\n`;
 }
 
-/** Reasons complete "…: ". */
+/** Error reasons are written to follow "…: ". */
 export function readNote(note: string): Reading<Note> {
   const end = note.lastIndexOf('\n\n');
   if (end < 0) return bad('it has no signature after a blank line');

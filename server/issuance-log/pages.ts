@@ -1,18 +1,17 @@
-// What the log answers below /ca/log/ (c2sp.org/mtc-tlog, Serving Issuance Logs): the certificate of its
-// CA, and of log 1 the checkpoint, tiles and entries. Every node answers from its own database.
-// Invariant: nothing beyond the signed checkpoint is shown, and one answer costs a few rows, whatever
-// is asked.
+// The HTTP endpoints under /ca/log/ (c2sp.org/mtc-tlog, Serving Issuance Logs): the log CA's
+// certificate, and the checkpoint, tiles and entries of log 1, from this node's own database.
+// Invariant: nothing beyond the signed checkpoint is served, and any request reads only a few rows.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { FORMAT } from '../../core/issuance-log/format.ts';
 import type { LogReader } from '../../io/store/log-reader.ts';
 import { readTilePath, type TileName, widthIn, writeBundle } from './resources.ts';
 
-/** The part of a node that is read; undefined while its database is away. */
+/** Read access to a node's log; undefined while its database is unavailable. */
 export interface LogView {
   readonly anchorPem: string;
   readonly reader: Pick<LogReader, 'checkpoint' | 'tile' | 'entries'> | undefined;
-  /** What outside cosigners have added to a checkpoint of this size. */
+  /** The signature lines of external cosigners for the checkpoint of this size. */
   readonly linesFor?: (size: number) => string;
 }
 
@@ -20,16 +19,16 @@ export const LOG_PATH = '/ca/log';
 const FIRST = `${LOG_PATH}/1/`;
 const TEXT = 'text/plain; charset=utf-8';
 const BYTES = 'application/octet-stream';
-/** tlog-tiles, Checkpoints: some seconds at most. */
+/** tlog-tiles, Checkpoints: cache for a few seconds at most. */
 const BRIEF = 'public, max-age=5';
 const FOR_GOOD = 'public, max-age=31536000, immutable';
 
-/** Whether a path belongs to the log; a CA that is called "log" has its own pages beside. */
+/** Whether a path belongs to the log. A CA named "log" has its own paths under the same prefix. */
 export function isLogPath(path: string): boolean {
   return path === `${LOG_PATH}/anchor` || path.startsWith(FIRST);
 }
 
-/** When the database is away, or has enough to do. */
+/** The response when the database is unavailable or overloaded. */
 export const AWAY: WebResponse = page(
   503,
   TEXT,
@@ -38,7 +37,7 @@ export const AWAY: WebResponse = page(
   [['Retry-After', '1']],
 );
 
-/** `path` is one of the log's. */
+/** `path` must satisfy `isLogPath`. */
 export async function answerTo(view: LogView, path: string): Promise<WebResponse> {
   const { anchorPem, reader } = view;
   if (path === `${LOG_PATH}/anchor`) {
@@ -72,7 +71,7 @@ async function contentOf(
 }
 
 function missing(reason: string): WebResponse {
-  // It may be there a moment later.
+  // Not cacheable: it may exist a moment later.
   return page(404, TEXT, `${reason}\n`, 'no-store');
 }
 

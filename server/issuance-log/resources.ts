@@ -1,6 +1,6 @@
-// The files that a log is made of, for everybody (c2sp.org/tlog-tiles, APIs): its checkpoint, tiles of
-// hashes, and bundles of entries. The same names lie below a URL and in a folder with a copy.
-// Invariant: one resource has one path.
+// A log's public resources (c2sp.org/tlog-tiles, APIs): its checkpoint, hash tiles and entry
+// bundles. The same paths are used under a URL and in a folder that mirrors the log.
+// Invariant: each resource has exactly one path.
 
 import { FORMAT } from '../../core/issuance-log/format.ts';
 import { FieldReader, vector } from '../../core/issuance-log/presentation.ts';
@@ -24,7 +24,7 @@ export function tilePath({ level, index, width }: TileName): string {
   return `tile/${level}/${path}${width < tileWidth ? `.p/${width}` : ''}`;
 }
 
-/** Undefined for all that `tilePath` does not write. */
+/** Undefined for any path that `tilePath` would not produce. */
 export function readTilePath(path: string): TileName | undefined {
   const [, level = '', groups = '', width] = PATH.exec(path) ?? [];
   if (level === '') return undefined;
@@ -36,7 +36,7 @@ export function readTilePath(path: string): TileName | undefined {
   return tilePath(name) === path ? name : undefined;
 }
 
-/** How much of a tile a log of this size has. */
+/** The width of a tile in a log of this size. */
 export function widthIn(size: number, { level, index }: Omit<TileName, 'width'>): number {
   const hashes = Math.floor(size / tileWidth ** (level === 'entries' ? 0 : level));
   return Math.max(0, Math.min(tileWidth, hashes - index * tileWidth));
@@ -46,7 +46,7 @@ export function writeBundle(entries: readonly Uint8Array[]): Uint8Array {
   return concatBytes(...entries.map((entry) => vector(2, entry)));
 }
 
-/** Undefined when it is cut. */
+/** Undefined if the bundle is truncated. */
 export function readBundle(bytes: Uint8Array): readonly Uint8Array[] | undefined {
   const entries: Uint8Array[] = [];
   const fields = new FieldReader(bytes);

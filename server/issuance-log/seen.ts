@@ -1,6 +1,6 @@
-// What an auditor remembers of a log between two looks at it: the checkpoint that was good, and the
-// hashes at the edge of the tree, from which any longer tree grows. A few kilobytes for any log.
-// Invariant: what is read back belongs together, or is refused.
+// The state that an auditor saves between runs: the last verified checkpoint, and the hashes on the
+// tree's right edge, from which any larger tree can be built. A few kilobytes for any log.
+// Invariant: inconsistent state is rejected when it is read.
 
 import type { Tile } from '../../core/issuance-log/tiles.ts';
 import { subtreeHash } from '../../core/issuance-log/tiles.ts';
@@ -17,13 +17,13 @@ import { widthIn } from './resources.ts';
 export interface Seen {
   readonly size: number;
   readonly hash: Uint8Array;
-  /** As it was signed. */
+  /** The signed checkpoint, verbatim. */
   readonly note: string;
-  /** The tiles that are not full, lowest first. */
+  /** The partial tiles, lowest level first. */
   readonly edge: readonly Tile[];
 }
 
-/** Undefined when there is no such file. Throws an OperatorError for one that is damaged. */
+/** Undefined if the file does not exist. Throws an OperatorError if it is corrupt. */
 export function readSeen(file: string): Seen | undefined {
   const text = readIfPresent(file);
   if (text === undefined) return undefined;
@@ -65,7 +65,7 @@ function parse(text: string): Seen | undefined {
   }
 }
 
-/** The hash of a whole log, from its edge alone. */
+/** The root hash of a log, from its edge alone. */
 export function edgeHash(edge: Iterable<Tile>, size: number): Uint8Array {
   const byLevel = new Map([...edge].map(({ level, hashes }) => [level, hashes]));
   const read = (level: number): Uint8Array => byLevel.get(level)!;

@@ -1,6 +1,6 @@
-// Where an auditor reads a log: from a server, or from a folder that has a copy of it.
-// Invariant: nothing that comes from here is believed, so the certificate of the server does not
-// matter; every answer is bounded in time and length.
+// Reads a log for an auditor, from a server or from a folder that mirrors it.
+// Invariant: nothing read here is trusted, so the server's TLS certificate does not matter; every
+// response is bounded in time and size.
 
 import { statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -15,11 +15,11 @@ import { OperatorError } from '../../io/operator-error.ts';
 import { printable } from '../../io/printable.ts';
 
 export interface LogSource {
-  /** What messages call it. */
+  /** Its name in messages. */
   readonly name: string;
-  /** By paths as in `checkpoint` and `tile/0/000`; undefined where there is nothing. */
+  /** Reads a path such as `checkpoint` or `tile/0/000`; undefined if it does not exist. */
   readonly read: (path: string) => Promise<Uint8Array | undefined>;
-  /** What `look` finds in the end: one node of a cluster may be some seconds behind another. */
+  /** Retries `look`, since one node of a cluster may be a few seconds behind another. */
   readonly patiently: Patience;
   readonly close: () => void;
 }
@@ -32,12 +32,12 @@ type Patience = <T extends { readonly isDone: boolean }>(
 const MAX_BYTES = 256 * (65_535 + 2);
 const SILENCE_MS = 20_000;
 const CONNECTIONS = 8;
-/** A node that starts, or has much to do, says so, and is asked again. */
+/** Requests are retried while a node reports that it is starting or overloaded. */
 const TRIES = 10;
 const PAUSE_MS = 1_000;
 const decompress = promisify(gunzip);
 
-/** Throws an OperatorError if it can be neither. */
+/** Throws an OperatorError if `place` is neither a URL nor a folder with a log. */
 export function openSource(place: string): LogSource {
   return /^https?:/i.test(place) ? server(place) : folder(place);
 }
@@ -71,7 +71,7 @@ function folder(place: string): LogSource {
   return { name: root, read, patiently: (look) => look(), close: () => {} };
 }
 
-/** A checkpoint as it was before editors and mail programs had it. */
+/** Undoes the changes that editors and mail programs make to a checkpoint. */
 function asServed(bytes: Uint8Array): Uint8Array {
   const lines = decodeText(bytes)
     ?.trim()
@@ -84,7 +84,7 @@ function asServed(bytes: Uint8Array): Uint8Array {
 function server(place: string): LogSource {
   if (!URL.canParse(place)) throw new OperatorError(`"${place}" is not a URL; use the CA's URL`);
   const url = new URL(place);
-  // What people have at hand: the address of the CA, of its directory, or of something of the log.
+  // Accept the CA's base URL, its ACME directory URL, or any URL of the log.
   const base = url.pathname.replace(/(?:\/acme\/directory|\/ca\/log(?:\/.*)?)?\/*$/, '');
   url.pathname = `${base}/ca/log/1/`;
   url.search = '';
@@ -119,7 +119,7 @@ async function readAgain(url: URL, agent: Agent): Promise<Uint8Array | undefined
     } catch (error) {
       if (error instanceof OperatorError) throw error;
       reason = (error as Error).message;
-      // A connection may break; one that never comes about is another matter.
+      // Retry a broken connection, but not one that could not be established.
       const { code } = error as NodeJS.ErrnoException;
       if (code === 'ECONNREFUSED' || code === 'ENOTFOUND') attempt = TRIES;
     }

@@ -1,5 +1,5 @@
-// Proofs out of the rows of this node, which are read as rows of a database are: not at once.
-// Invariant: a tile is read once, whatever the proof asks of it.
+// Builds proofs from this node's stored tiles, which have to be read asynchronously.
+// Invariant: each tile is read once, however often the proof uses it.
 
 import { FORMAT } from '../../core/issuance-log/format.ts';
 import type { Tiles } from '../../core/issuance-log/tiles.ts';
@@ -10,7 +10,7 @@ const { tileWidth, hashBytes } = FORMAT;
 const NO_HASH = new Uint8Array(hashBytes);
 const NO_TILE = new Uint8Array(tileWidth * hashBytes);
 
-/** `prove` runs twice: which tiles it reads does not depend on what stands in them. */
+/** `prove` runs twice, first to learn which tiles it needs, which their contents do not affect. */
 export async function storedProof<T>(
   reader: Pick<LogReader, 'tile'>,
   prove: (tiles: Tiles) => T,

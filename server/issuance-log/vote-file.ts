@@ -1,7 +1,7 @@
-// The small file beside the log's key that says how often this node has voted: see
-// core/issuance-log/vote-file.ts. Behind that it names the log, so that a mistake in the configuration takes no
-// votes for those on another one.
-// Invariant: a write is whole and durable, or the text before it stays.
+// Reads and writes the vote file next to the log's key (see core/issuance-log/vote-file.ts). The
+// file also names its log, so that a configuration mistake cannot apply the votes of one log to
+// another.
+// Invariant: a write is atomic and durable.
 
 import {
   closeSync,
@@ -20,10 +20,10 @@ import type { LogKey } from '../../io/driver/driver.ts';
 import { replaceFile } from '../ca/durable-files.ts';
 
 const NAME = 'log-votes';
-/** Far more than it ever has. */
+/** Far longer than any valid content. */
 const MAX_LENGTH = 200;
 
-/** `directory`: where the log's key is. */
+/** `directory`: the folder of the log's key. */
 export function votesFile(directory: string): string {
   return join(directory, NAME);
 }
@@ -32,13 +32,13 @@ export class VoteFile {
   readonly #file: string;
   readonly #log: string;
 
-  /** `log`: as the core calls it. */
+  /** `log`: the core's name for the log. */
   constructor(directory: string, log: string) {
     this.#file = votesFile(directory);
     this.#log = log;
   }
 
-  /** False for the votes on another log. A file that names none is taken for one of this log from now on. */
+  /** False if the file belongs to another log. A file that names no log is claimed for this one. */
   claim(): boolean {
     const text = this.read();
     if (text === undefined) return true;
@@ -48,7 +48,7 @@ export class VoteFile {
     return true;
   }
 
-  /** Throws when no vote could be written here now: writes what is there, in the same way. */
+  /** Throws if a vote could not be written now. It tests this by rewriting the current content. */
   requireWritable(): void {
     const text = this.read();
     const fresh = `${this.#file}.new`;
@@ -96,7 +96,7 @@ export class VoteFile {
   }
 }
 
-/** With what the file beside the log's key says by now. Where it cannot be read there is no log for now. */
+/** Adds the vote file's current content to a policy. If it is unreadable, the log is disabled. */
 export function withVotes(
   policy: Policy,
   node: { readonly logKey: LogKey | undefined; readonly logFailed: (error: unknown) => void },
@@ -107,7 +107,7 @@ export function withVotes(
     const voteFile = node.logKey?.voteFile();
     return voteFile === undefined ? policy : { ...rest, log: { ...log, voteFile } };
   } catch (error) {
-    // What that puts in force has to come after this.
+    // Deferred, because the policy that logFailed applies must come after this one.
     setImmediate(() => node.logFailed(error));
     return rest;
   }

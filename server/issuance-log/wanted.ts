@@ -1,16 +1,16 @@
-// Which of many entries have been met in the log. It has room for a million, in 34 MB; an auditor who
-// looks for more reads the log once for each million.
-// Invariant: memory does not grow with what is met.
+// Tracks which of a set of wanted entries have been found in the log. It holds a million in 34 MB;
+// an auditor that wants more reads the log once per million.
+// Invariant: memory does not grow with the size of the log.
 
 import { assert } from '../../core/lib/assert.ts';
 
-/** 128 bits of a hash are as good as all: nobody finds another entry that shares them. */
+/** 128 bits of a hash are enough: finding another entry that shares them is infeasible. */
 const WORDS = 4;
 const SLOTS = 2_097_152;
 const STATES = { free: 0, wanted: 1, met: 2 } as const;
 
 export class WantedEntries {
-  /** Half of the slots, so that few hashes compete for one. */
+  /** Half of the slots, to keep collisions rare. */
   static readonly most: number = SLOTS / 2;
 
   readonly #words = new Uint32Array(SLOTS * WORDS);
@@ -33,13 +33,13 @@ export class WantedEntries {
     if (this.#states[slot] === STATES.wanted) this.#states[slot] = STATES.met;
   }
 
-  /** Undefined for what was never wanted. */
+  /** Undefined if the hash was never added. */
   isMet(hash: Uint8Array): boolean | undefined {
     const state = this.#states[this.#slotOf(hash)];
     return state === STATES.free ? undefined : state === STATES.met;
   }
 
-  /** Where a hash is, or would be. */
+  /** The slot that holds a hash, or the free slot where it belongs. */
   #slotOf(hash: Uint8Array): number {
     let slot = wordOf(hash, 0) % SLOTS;
     while (this.#states[slot] !== STATES.free && !this.#has(slot, hash)) slot = (slot + 1) % SLOTS;

@@ -1,6 +1,6 @@
-// What is said to an outside cosigner, and what it answers (c2sp.org/tlog-witness, add-checkpoint): it
-// signs a checkpoint once it has proof that the log has only grown since the last one.
-// Invariant: a line of an answer counts only if the cosigner's key has signed this very checkpoint.
+// Requests to an external cosigner, and its responses (c2sp.org/tlog-witness, add-checkpoint). It
+// signs a checkpoint when given a consistency proof from the last one that it signed.
+// Invariant: a response line is accepted only if the cosigner's key signed this exact checkpoint.
 
 import { FORMAT } from '../../core/issuance-log/format.ts';
 import { consistencyProof, type Proof } from '../../core/issuance-log/proof.ts';
@@ -19,8 +19,8 @@ import { storedProof } from './stored-proof.ts';
 const VERIFIER_KEY = /^(oid\/\S+?)\+([0-9a-f]{8})\+([A-Za-z0-9+/]+={0,2})$/m;
 
 /**
- * The cosigner that a file describes: a verifier key, as cosigners publish them, or a certificate.
- * `id`: what the configuration calls it. Reasons complete "FILE: ".
+ * Reads a cosigner from a file that holds its published verifier key or a certificate. `id` is its
+ * id in the configuration. Error reasons are written to follow "FILE: ".
  */
 export function readCosigner(
   text: string,
@@ -29,7 +29,7 @@ export function readCosigner(
   return attempt('the certificate', () => {
     const [, name, keyId, base64] = VERIFIER_KEY.exec(text) ?? [];
     const [certificate] = name === undefined ? certificatesIn(text) : [];
-    // Such as an Ed25519 key, which most cosigners have as well.
+    // For example an Ed25519 key, which most cosigners also have.
     if (name === undefined && certificate === undefined) refuse(WRONG_KEY);
     const found = name === undefined ? id : readTrustAnchorId(name.slice('oid/'.length));
     if (found === undefined) refuse('it does not identify the cosigner; set trust_anchor_id');
@@ -48,7 +48,7 @@ export function readCosigner(
 
 const WRONG_KEY = 'it has no ML-DSA-44 key; ask for the verifier key that starts with "oid/"';
 
-/** The body of a request: that the log has grown from `before` entries, which the cosigner has seen. */
+/** A request body that proves consistency with size `before`, which the cosigner last saw. */
 export function addCheckpointBody(before: number, proof: Proof, note: string): string {
   const lines = [`old ${before}`, ...proof.map(toBase64)];
   return `${lines.join('\n')}\n\n${note}`;
@@ -63,7 +63,7 @@ export async function growthProof(
   return storedProof(reader, (tiles) => consistencyProof(tiles, { start: 0, end: before }, size));
 }
 
-/** The lines of an answer that are good for this checkpoint, as they stand in it. */
+/** The lines of a response that are valid signatures of this checkpoint, verbatim. */
 export function cosignaturesIn(
   answer: string,
   cosigner: Cosigner,
@@ -73,7 +73,7 @@ export function cosignaturesIn(
   const lines = readSignatureLines(answer);
   if (!lines.ok || checkpoint.origin !== nameOf(log)) return '';
   const good = lines.value.filter((line) => {
-    // Without a time it would say nothing of the size of the log.
+    // A signature without a timestamp makes no claim about the log's size.
     return isBy(cosigner, line) && (signedAt(cosigner, log, checkpoint, line) ?? 0) > 0;
   });
   return good.map(signatureLine).join('');

@@ -1,39 +1,39 @@
-// What people copy to get certificates from this server: commands for a shell, and configurations
-// of web servers. The greeting of a start and the start page show them.
-// Invariant: they work as they stand, and no word of theirs means anything to the shell unless it
-// is meant to: what comes from a file or a URL is quoted.
+// Shell commands and web server configurations that users copy to get certificates from this
+// server. The startup greeting and the start page show them.
+// Invariant: they work as printed, and every value from a file or a URL is quoted, so the shell
+// does not interpret it.
 
 import type { Config } from '../../io/config/index.ts';
 import { shellWord } from '../../io/printable.ts';
 
-/** Whoever pastes the lines. */
+/** The environment of the user who pastes the commands. */
 export interface Reader {
-  /** Where the reader has the root certificate; without it, the system has to trust it. */
+  /** The path of the root certificate. If absent, it must be in the system trust store. */
   readonly rootFile?: string | undefined;
-  /** What the certificate is for. */
+  /** The name to get a certificate for. */
   readonly name: string;
-  /** False where root is reached by sudo. */
+  /** False if the user needs sudo. */
   readonly isRoot: boolean;
-  /** For a trial: where the client keeps everything, in place of the folders of the system. */
+  /** For a trial run: the client's state folder, instead of the system folders. */
   readonly folder?: string;
 }
 
-/** What the reader has to fill in, beside the name. */
+/** Placeholders that the user must fill in, besides the name. */
 export const BLANKS = { keyId: 'KEY_ID', key: 'KEY', email: 'EMAIL' } as const;
 
 /** Leaves room for an indent of four in a terminal of 80 columns. */
 const WIDTH = 76;
-/** Only root may listen below it. */
+/** Only root may listen on lower ports. */
 const FIRST_FREE_PORT = 1024;
 const HTTP_PORT = 80;
-/** Traefik renews by this figure alone. */
+/** Traefik schedules renewals from this lifetime, not from the certificate's. */
 const TRAEFIK_DAYS = 90;
 
 export function directoryUrl({ baseUrl }: Config): string {
   return `${baseUrl}/acme/directory`;
 }
 
-/** Has certbot answer http-01 by itself, on the port that this server asks. */
+/** Runs certbot in standalone mode, on the port where this server validates http-01. */
 export function certbotLines(config: Config, reader: Reader): readonly string[] {
   const port = config.server.httpValidationPort;
   const folder = port < FIRST_FREE_PORT ? undefined : reader.folder;
@@ -50,20 +50,20 @@ export function certbotLines(config: Config, reader: Reader): readonly string[] 
   ]);
 }
 
-/** The first certificate, and the job of cron that renews it. */
+/** The command for the first certificate, and the cron job that renews it. */
 export interface Lego {
   readonly order: readonly string[];
   readonly renew: readonly string[];
 }
 
-/** From version 5 on, where one command orders and renews. */
+/** For lego 5 and later, where one command both orders and renews. */
 export function legoLines(config: Config, name: string): Lego {
   const command = ['run --http', ...onPort(config, '--http.address :'), ...legoParts(config, name)];
   const bound = [...command, ...binding(config, '--eab --eab.kid', '--eab.hmac')];
   return { order: commandLines(['sudo lego', ...bound]), renew: everyNight('lego', command) };
 }
 
-/** Up to version 4, which distributions have. */
+/** For lego 4 and earlier, which distributions ship. */
 export function lego4Lines(config: Config, name: string): Lego {
   const command = [
     `--http --email ${BLANKS.email}`,
@@ -82,7 +82,7 @@ function legoParts(config: Config, name: string): readonly string[] {
   return ['--accept-tos --path /var/lib/lego', `-d ${shellWord(name)}`, `--server ${server}`];
 }
 
-/** For a shell of root: acme.sh refuses sudo. Its installer has set up the job that renews. */
+/** For a root shell, since acme.sh refuses sudo. Its installer sets up the renewal job. */
 export function acmeShLines(config: Config, name: string): readonly string[] {
   const server = `--server ${shellWord(directoryUrl(config))}`;
   const account = binding(config, '--eab-kid', '--eab-hmac-key');
@@ -93,7 +93,7 @@ export function acmeShLines(config: Config, name: string): readonly string[] {
   ];
 }
 
-/** A site of a Caddyfile. It names its CA itself: Caddy has one of its own for internal names. */
+/** A Caddyfile site block. It names the CA, or Caddy would use its own for internal names. */
 export function caddyLines(config: Config, name: string): readonly string[] {
   return [
     `${name} {`,
@@ -136,20 +136,20 @@ export function traefikLines(config: Config): readonly string[] {
   ];
 }
 
-/** An option for the port that this server asks, where it is not the one of HTTP. */
+/** The option for this server's http-01 port, unless that is port 80. */
 function onPort({ server }: Config, option: string): readonly string[] {
   const port = server.httpValidationPort;
   return port === HTTP_PORT ? [] : [`${option}${port}`];
 }
 
-/** Options that bind a new account to a key (RFC 8555 §7.3.4), where that is required. */
+/** The EAB options (RFC 8555 §7.3.4), if the server requires them. */
 function binding({ server }: Config, keyId: string, key: string): readonly string[] {
   return server.externalAccountRequired ? [`${keyId} ${BLANKS.keyId}`, `${key} ${BLANKS.key}`] : [];
 }
 
-/** Makes a job of it, which runs with hardly any variable, so that its program needs its path. */
+/** Turns a command into a cron job. cron's environment is minimal, so it needs the full path. */
 function everyNight(program: string, parts: readonly string[]): readonly string[] {
-  // cron takes a percent sign for the end of the command.
+  // cron treats a percent sign as the end of the command.
   const words = parts.map((part) => part.replaceAll('%', '\\%'));
   return commandLines([
     `echo '17 4 * * * root' "$(command -v ${program})"`,
@@ -158,7 +158,7 @@ function everyNight(program: string, parts: readonly string[]): readonly string[
   ]);
 }
 
-/** `parts` on as few lines as fit, each but the last continued; a part is never broken. */
+/** Joins `parts` into as few continued lines as possible, without splitting a part. */
 export function commandLines(parts: readonly string[]): readonly string[] {
   const lines: string[] = [];
   for (const part of parts) {
@@ -169,7 +169,7 @@ export function commandLines(parts: readonly string[]): readonly string[] {
   return lines.map((line, index) => (index < lines.length - 1 ? `${line} \\` : line));
 }
 
-/** Tells a client by `variable` whom to trust, and makes it root where it has to be. */
+/** A command prefix that sets `variable` to the root certificate, and adds sudo if needed. */
 export function withRoot(
   variable: string,
   { rootFile, isRoot }: Reader,
@@ -177,6 +177,6 @@ export function withRoot(
 ): readonly string[] {
   const trust = rootFile === undefined ? [] : [`${variable}=${shellWord(rootFile)}`];
   if (isRoot || !needsRoot) return trust;
-  // sudo hands on no variables of the shell.
+  // sudo does not pass on the shell's variables.
   return [trust.length === 0 ? 'sudo' : `sudo env ${trust[0]}`];
 }

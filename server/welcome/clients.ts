@@ -1,5 +1,5 @@
-// What the start page says about each ACME client, around the lines to copy.
-// Invariant: whoever follows it has a certificate that renews itself.
+// The start page's instructions for each ACME client.
+// Invariant: following them gives a certificate that renews automatically.
 
 import type { Config } from '../../io/config/index.ts';
 import {
@@ -11,15 +11,15 @@ import {
   traefikLines,
 } from './client-commands.ts';
 
-/** Sentences, and between them lines to copy. */
+/** Sentences interleaved with lines to copy. */
 export interface Advice {
   readonly title: string;
   readonly steps: readonly (string | readonly string[])[];
 }
 
-/** Stands in the lines for the name that the certificate is for. */
+/** The placeholder for the certificate's name. */
 export const NAME = 'NAME';
-/** The list of CAs of Debian, Ubuntu and Alpine. */
+/** The system trust store on Debian, Ubuntu and Alpine. */
 const SYSTEM_LIST = '/etc/ssl/certs/ca-certificates.crt';
 const SNAP_UNIT = '/etc/systemd/system/snap.certbot.renew.service.d';
 

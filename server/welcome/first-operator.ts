@@ -1,7 +1,7 @@
-// How a new server gets its first operator: by a link that is printed for whoever starts it in a
-// terminal, or by the client certificate that its configuration asks for.
-// Invariant: nothing of it happens once there is an operator, and no secret goes into a log that is
-// kept: where nobody looks at a terminal, `akamu operator create` is the way.
+// Bootstraps a new server's first operator, either with a link printed on the terminal that started
+// it, or with the client certificate that its configuration asks for.
+// Invariant: nothing happens once an operator exists, and no secret goes into a persistent log.
+// Without a terminal, use `akamu operator create`.
 // Never here: what the link does (server/http/authentication.ts).
 
 import { X509Certificate } from 'node:crypto';
@@ -26,19 +26,19 @@ export interface FirstOperatorOptions {
   readonly authority: () => CertificateAuthority;
   readonly first: FirstLogin;
   readonly report: Report;
-  /** Prints for whoever has started the server; undefined where that is nobody at a terminal. */
+  /** Prints to the terminal that started the server; undefined if there is none. */
   readonly print: ((text: string) => void) | undefined;
 }
 
-/** The page for operators is there: see server/console. */
+/** The web console's login page (server/console). */
 const LOGIN_PATH = '/login';
 const CHECK_MS = 500;
 
-/** Sees to it once the node is ready. Never rejects. */
+/** Runs the bootstrap once the node is ready. Never rejects. */
 export async function welcomeFirstOperator(options: FirstOperatorOptions): Promise<void> {
   const { config, engine, first, print, report } = options;
   const { bootstrapOperatorCertFile: certFile, bootstrapOperatorKeyFile: keyFile } = config.admin;
-  // Whoever joins a cluster finds its operators there, and cannot know of them before.
+  // A joining node gets the cluster's operators, but cannot know of them until it has synced.
   const isAlone = (config.gossip?.peers ?? []).length === 0;
   const isLinked = isAlone && print !== undefined && config.log.format === 'text';
   if (certFile === undefined && !isLinked) return;
@@ -68,7 +68,7 @@ function invitation(config: Config, secret: string): string {
   ].join('\n');
 }
 
-/** In clear only where nobody else is on the way. */
+/** Uses plain HTTP only if the connection stays on this host. */
 function originOf({ admin, baseUrl }: Config): string {
   const address = parseListenAddress(admin.listenAddr);
   const port = address?.kind === 'tcp' ? address.port : 0;
@@ -77,7 +77,7 @@ function originOf({ admin, baseUrl }: Config): string {
   return `https://${new URL(baseUrl).hostname}:${port}`;
 }
 
-/** The files get their names only once the operator is known, or they would open nothing. */
+/** Renames the files into place only once the operator exists; until then they are useless. */
 async function certify(
   { config, engine, authority, report }: FirstOperatorOptions,
   certFile: string,
@@ -90,7 +90,7 @@ async function certify(
     file: certFile,
   } as const;
   if (existsSync(certFile)) {
-    // Of an earlier database, or copied here from another node.
+    // The file is from an earlier database, or was copied from another node.
     const { fingerprint256 } = new X509Certificate(readCertificates(certFile));
     const bytes = Buffer.from(fingerprint256.replaceAll(':', ''), 'hex');
     if (await create(engine, name, bytes.toString('base64url'))) report(written);
@@ -112,14 +112,14 @@ async function certify(
   }
 }
 
-/** False when there is an operator by now. */
+/** False if an operator exists by now. */
 async function create(
   { operator: view }: Pick<Engine, 'operator'>,
   name: string,
   certificate: string,
 ): Promise<boolean> {
   const side = view();
-  // Nobody ever sees the token: the certificate is what counts.
+  // The token is never shown: this operator authenticates with the certificate.
   const { operator, credential } = newToken();
   const what = { operator, name, role: 'administrator', credential, certificate } as const;
   const answer =

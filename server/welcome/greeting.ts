@@ -1,7 +1,7 @@
-// What a newcomer needs to get a first certificate, printed once the server listens.
-// Invariant: the lines to copy work as they stand, and nothing is wider than a terminal of 80
-// columns unless a path or a URL is; where every line is an object for a program, there is none.
-// Never here: events, which are for the log; the commands themselves (client-commands.ts).
+// Instructions for getting a first certificate, printed once the server is listening.
+// Invariant: the commands work as printed, and lines fit in 80 columns unless a path or URL is
+// longer. Nothing is printed if the log format is JSON.
+// Never here: log events, or the commands themselves (client-commands.ts).
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -13,7 +13,7 @@ import { isLoopbackHost } from '../../io/validate/own-addresses.ts';
 import type { Machine } from '../host/machine.ts';
 import { BLANKS, certbotLines, directoryUrl } from './client-commands.ts';
 
-/** The text to print; empty when nobody would read it. */
+/** The text to print; empty if no person would read it. */
 export function greeting(config: Config, machine: Machine): string {
   if (config.log.format === 'json') return '';
   const root = resolve(config.ca.find(({ isDefault }) => isDefault)!.rootCertFile);
@@ -53,7 +53,7 @@ function firstCertificate(
     ];
   }
   const name = readDnsName(hostname).ok ? hostname : 'NAME';
-  // Whoever deletes the data to begin anew deletes the client's with it, which would not fit.
+  // Under data/, so that deleting it to start over also removes the client's stale state.
   const folder = resolve('data/certbot');
   const blanks = [
     ...(name === 'NAME' ? ["NAME with this server's hostname"] : []),

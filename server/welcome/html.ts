@@ -1,5 +1,5 @@
-// HTML as a value: what is put between the tags of a template is text, and is escaped, unless it was
-// made here itself. Invariant: nothing else makes an Html, so no text of a user becomes markup.
+// HTML templates that escape every interpolated value unless it is already an Html.
+// Invariant: nothing else creates an Html, so user input never becomes markup.
 
 import { ownValue } from '../../core/lib/json.ts';
 
@@ -10,7 +10,7 @@ export interface Html {
   readonly markup: string;
 }
 
-/** Nothing at all is written for undefined, so parts can be left out where they stand. */
+/** undefined renders as nothing, which allows optional parts inline. */
 type Part = string | number | Html | readonly Html[] | undefined;
 
 const ENTITIES: { readonly [character: string]: string } = {
@@ -21,7 +21,7 @@ const ENTITIES: { readonly [character: string]: string } = {
   "'": '&#39;',
 };
 
-/** Good between tags and within quoted attributes; not within `<style>` or `<script>`. */
+/** Safe between tags and in quoted attributes, but not inside `<style>` or `<script>`. */
 export function html(strings: TemplateStringsArray, ...parts: readonly Part[]): Html {
   const markup = strings.reduce((before, after, index) => before + write(parts[index - 1]) + after);
   return { [MADE]: true, markup };
@@ -33,7 +33,7 @@ function write(part: Part): string {
   return String(part).replace(/[&<>"']/g, (character) => ownValue(ENTITIES, character)!);
 }
 
-/** A style sheet of this program. No text from outside may get here: nothing is escaped in it. */
+/** Wraps one of our own style sheets. Nothing is escaped, so never pass external input. */
 export function styleElement(sheet: string): Html {
   return { [MADE]: true, markup: `<style>${sheet}</style>` };
 }

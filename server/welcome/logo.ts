@@ -1,4 +1,4 @@
-// The mark of Akamu, for every page.
+// The Akamu logo, used on every page.
 
 import { type Html, html } from './html.ts';
 

@@ -1,7 +1,7 @@
-// What a person sees who opens the address of the server: what it is, its root certificate, how to
-// trust it, and how to get a certificate. Programs get a few lines, and the way to the directory.
-// Invariant: it says only what everybody may know, and needs no script and no other host.
-// Never here: the lines to copy (client-commands.ts, trust.ts).
+// The page at the server's base URL: what the server is, its root certificate, how to trust it, and
+// how to get a certificate. Other clients get a short text with the directory URL.
+// Invariant: it shows only public information, and needs no script and no other host.
+// Never here: the commands to copy (client-commands.ts, trust.ts).
 
 import { X509Certificate } from 'node:crypto';
 import type { RequestListener } from 'node:http';
@@ -18,12 +18,12 @@ import { LOGO } from './logo.ts';
 import { CONTENT_SECURITY_POLICY, STYLE } from './style.ts';
 import { fetchLines, languageAdvice, systemAdvice } from './trust.ts';
 
-/** What it is about. */
+/** The CA that the page describes. */
 export interface Subject {
   readonly config: Config;
-  /** The one that issues. */
+  /** The issuing certificate. */
   readonly issuer: X509Certificate;
-  /** The trust anchor, or the highest certificate that is known. */
+  /** The trust anchor, or the topmost known certificate. */
   readonly root: X509Certificate;
 }
 
@@ -49,7 +49,7 @@ export function withStartPage(
   };
 }
 
-/** The page, as an answer. */
+/** The HTML response for browsers. */
 export function forPeople(subject: Subject): WebResponse {
   return answer(200, 'text/html', startPage(subject).markup, [
     ['Content-Security-Policy', CONTENT_SECURITY_POLICY],
@@ -57,7 +57,7 @@ export function forPeople(subject: Subject): WebResponse {
   ]);
 }
 
-/** A client that was given the address without the path finds the directory by itself. */
+/** The plain-text response, which points a client that was given the base URL to the directory. */
 export function forPrograms({ config, issuer, root }: Subject): WebResponse {
   const directory = directoryUrl(config);
   const lines = [
@@ -153,7 +153,7 @@ ${
 ${choices(clients(config))}`;
 }
 
-/** Texts come from the operator's configuration, and so do the addresses: http or https, as checked there. */
+/** The texts and URLs come from the configuration, which allows only http and https URLs. */
 function footer({ server }: Config): Html {
   const { termsOfServiceUrl, websiteUrl } = server;
   return html`<footer>
@@ -179,24 +179,24 @@ ${steps.map((step) => (typeof step === 'string' ? html`<p>${step}</p>` : copyabl
 `;
 }
 
-/** Long lines are scrolled, which takes the focus where there is no mouse. */
+/** Long lines scroll, so the block must be focusable for keyboard users. */
 function copyable(lines: readonly string[]): Html {
   return html`<pre tabindex="0">${lines.join('\n')}</pre>
 `;
 }
 
-/** May be broken after each byte; what is copied has no breaks. */
+/** Allows wrapping after each byte, without adding breaks to copied text. */
 function breakable(fingerprint: string): readonly Html[] {
   return fingerprint.split(/(?<=:)/).map((byte) => html`${byte}<wbr>`);
 }
 
-/** Whatever its maker has called it, in any script. */
+/** The certificate's display name, which may be in any script. */
 function nameOf(certificate: X509Certificate): string {
   const { CN, O } = subjectParts(certificate);
   return [CN ?? O ?? 'Private certificate authority'].flat()[0]!;
 }
 
-/** Two CAs can be trusted on one machine: the file has the name of the host. */
+/** Names the file after the host, so that one machine can trust several CAs. */
 function fileOf({ baseUrl }: Config): string {
   return `${new URL(baseUrl).hostname.replace(/[^a-z0-9.-]/g, '')}-root.crt`;
 }

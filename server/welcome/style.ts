@@ -1,6 +1,6 @@
-// The looks of our pages, as one style sheet that stands in the page. Its hash lets a browser refuse
-// every other (Content-Security-Policy). Invariant: it asks for nothing, of no host, and text stays
-// readable (WCAG 2.2 AA) in light and dark. Never here: anything that is configured.
+// The inline style sheet of our pages. Its hash in the Content-Security-Policy blocks all others.
+// Invariant: it loads no resources, and text stays readable (WCAG 2.2 AA) in light and dark themes.
+// Nothing here depends on the configuration.
 
 import { hash } from 'node:crypto';
 
@@ -64,7 +64,7 @@ footer a { margin-right: 1.2rem; white-space: nowrap; }
 @media print { details > div { display: block; } }
 `;
 
-/** Nothing but this style sheet is loaded or run, and no other site shows the page in a frame. */
+/** Allows only this style sheet, and no framing by other sites. */
 export const CONTENT_SECURITY_POLICY: string = [
   "default-src 'none'",
   `style-src 'sha256-${hash('sha256', STYLE, 'base64')}'`,

@@ -1,11 +1,11 @@
-// How systems and languages are made to trust a root certificate, as lines to copy.
-// Invariant: what they change lasts, and holds for services too, which have no shell's variables.
-// Never here: clients of ACME (client-commands.ts).
+// Commands that make operating systems and language runtimes trust a root certificate.
+// Invariant: the changes persist and also apply to services, which do not see shell variables.
+// Never here: ACME clients (client-commands.ts).
 
 import { shellWord } from '../../io/printable.ts';
 import type { Advice } from './clients.ts';
 
-/** Fetches the certificate as `file`, and says its fingerprint only if it is the right one. */
+/** Downloads the certificate to `file`, and prints its fingerprint only if it matches. */
 export function fetchLines(url: string, file: string, fingerprint: string): readonly string[] {
   return [
     `curl -fsSko ${shellWord(file)} ${shellWord(url)}`,
@@ -14,7 +14,7 @@ export function fetchLines(url: string, file: string, fingerprint: string): read
   ];
 }
 
-/** For systems: whatever uses their list of CAs trusts the root from then on. */
+/** For operating systems: adds the root to the system trust store. */
 export function systemAdvice(file: string): readonly Advice[] {
   const name = shellWord(file);
   return [
@@ -56,7 +56,7 @@ export function systemAdvice(file: string): readonly Advice[] {
   ];
 }
 
-/** For languages that have a list of their own. */
+/** For languages that have their own trust store. */
 export function languageAdvice(file: string): readonly Advice[] {
   const name = shellWord(file);
   return [

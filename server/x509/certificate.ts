@@ -1,7 +1,7 @@
-// Certificates (RFC 5280 §4.1): built from a plan, signed, and parsed back.
-// Invariant: what is built is the plan and nothing else, so one plan and one deterministic key
-// make one certificate. Never here: what a certificate should contain (server/ca/profile.ts,
-// server/ca/lint.ts).
+// Builds, signs and parses certificates (RFC 5280 §4.1).
+// Invariant: a certificate contains exactly its plan, so the same plan and a deterministic key give
+// the same bytes.
+// Never here: what a certificate should contain (server/ca/profile.ts, server/ca/lint.ts).
 
 import { hash, X509Certificate } from 'node:crypto';
 import type { CertificateFacts } from '../../core/contract/primitives.ts';
@@ -30,7 +30,7 @@ import { type Extension, readExtensions } from './extension-reader.ts';
 import type { CaKey } from './keys.ts';
 import { attempt, refuse } from './refusal.ts';
 
-/** What a certificate will say; byte strings are DER unless told otherwise. */
+/** The contents of a certificate to be built. Byte strings are DER unless noted. */
 export interface CertificatePlan {
   /** Big-endian magnitude, not DER. */
   readonly serial: Uint8Array;
@@ -39,7 +39,7 @@ export interface CertificatePlan {
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
   readonly spki: Uint8Array;
-  /** Whole Extensions. */
+  /** Each is a complete DER Extension. */
   readonly extensions: readonly Uint8Array[];
 }
 
@@ -86,7 +86,7 @@ export function encodeTbs(plan: CertificatePlan, signatureAlgorithm: Uint8Array)
   );
 }
 
-/** Reads a DER certificate far enough to find it again (RFC 8555 §7.6). */
+/** Reads enough of a DER certificate to look it up (RFC 8555 §7.6). */
 export function readCertificate(der: Uint8Array): Reading<CertificateFacts> {
   return attempt('the certificate', () => {
     const { serial, spki, notBeforeMs, notAfterMs } = parseCertificate(der);
@@ -146,17 +146,17 @@ function parseValidity(content: Uint8Array): { notBeforeMs: number; notAfterMs: 
   return { notBeforeMs, notAfterMs };
 }
 
-/** Whom a certificate is for, in quotes and fit to be shown. */
+/** The subject name, quoted and safe to display. */
 export function subjectOf({ der }: Certificate): string {
   return shown(new X509Certificate(der).subject);
 }
 
-/** Who has signed it, by its own words. */
+/** The issuer name that the certificate claims. */
 export function issuerOf({ der }: Certificate): string {
   return shown(new X509Certificate(der).issuer);
 }
 
-/** One line of a name that may be empty. */
+/** Formats a possibly empty name on one line. */
 function shown(name: string | undefined): string {
   return quote((name ?? '').replaceAll('\n', ', '));
 }

@@ -1,5 +1,5 @@
-// Revocation lists read back (RFC 5280 §5.1): that of a root is kept beside its certificate, and the
-// next one is made of it. Invariant: what crl.ts makes, this reads.
+// Parses CRLs (RFC 5280 §5.1). The root's CRL is stored with its certificate, and the next one is
+// built from it. Invariant: it can read everything that crl.ts writes.
 
 import { toHex } from '../../core/lib/bytes.ts';
 import { contextTag, TAG } from '../../io/crypto/der.ts';
@@ -33,7 +33,7 @@ export interface RevocationList {
   readonly signature: Uint8Array;
 }
 
-/** Parses a DER list. Throws Refusal or DerError; the signature is not verified. */
+/** Parses a DER CRL. Throws Refusal or DerError; the signature is not verified. */
 export function parseCrl(der: Uint8Array): RevocationList {
   const what = 'the CRL';
   const outer = readSequence(der, what);
@@ -56,7 +56,7 @@ export function parseCrl(der: Uint8Array): RevocationList {
   return { der, ...facts, tbs: tbs.bytes, algorithm, signature };
 }
 
-/** Whether the holder of this certificate has signed the list. */
+/** Whether this certificate's subject signed the CRL. */
 export function isListOf(list: RevocationList, { subject, spki }: Certificate): boolean {
   const key = readPublicKey(spki);
   if (!key.ok || toHex(list.issuer) !== toHex(subject)) return false;

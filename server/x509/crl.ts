@@ -26,7 +26,7 @@ export interface RevokedEntry {
 }
 
 export interface CrlContent {
-  /** Grows with every list (RFC 5280 §5.2.3), below 2^159. */
+  /** Increases with every CRL (RFC 5280 §5.2.3); less than 2^159. */
   readonly number: bigint | number;
   readonly thisUpdateMs: number;
   readonly nextUpdateMs: number;

@@ -1,7 +1,7 @@
-// Certificate requests (PKCS#10, RFC 2986): what a client asks for at finalization.
-// Invariant: a request that reads is signed by the key it names, that key may stand in a
-// certificate, and its names are canonical. Only names and key are taken from a request, and for mail
-// the keyUsage; every other attribute and extension is ignored. Never here: whether the names are the order's.
+// Parses the CSRs (PKCS#10, RFC 2986) that clients send to finalize an order. Invariant: an
+// accepted CSR is signed by its own key, that key is allowed in a certificate, and its names are
+// canonical. Only the names, the key and, for S/MIME, the keyUsage are used; other attributes and
+// extensions are ignored. Never here: whether the names match the order.
 
 import { hash } from 'node:crypto';
 import { type DeviceName, partsOf } from '../../core/contract/device.ts';
@@ -32,17 +32,17 @@ import { keyTypeOf, type PublicKey, readPublicKey } from './public-key.ts';
 import { attempt, demand, refuse } from './refusal.ts';
 import { readSignatureAlgorithm, verifySignature } from './signature-algorithm.ts';
 
-/** What building a certificate needs of a request. */
+/** The parts of a CSR needed to build a certificate. */
 export interface Csr extends CsrFacts {
   readonly publicKey: PublicKey;
   /** The first CN, canonical, if there is one. */
   readonly commonName: string | undefined;
-  /** Numbers of the bits of the keyUsage that it asks for; none: it does not say. */
+  /** The bit numbers of the requested keyUsage; empty if unspecified. */
   readonly keyUsages: readonly number[];
 }
 
 const MAX_CSR_BYTES = 65_536;
-/** A request is read when the client sends it and, the next moment, to issue: remember a few. */
+/** A CSR is parsed on receipt and again moments later for issuance, so cache a few. */
 const MAX_REMEMBERED = 32;
 const remembered = new Map<string, Csr>();
 
@@ -62,7 +62,7 @@ export function readFullCsr(der: Uint8Array, devices: readonly DeviceName[] = []
   const key = [hash('sha256', der, 'base64url'), ...devices.map(identifierKey)].join('\n');
   const known = remembered.get(key);
   if (known !== undefined) return { ok: true, value: known };
-  // A copy, because what is remembered must not change when the caller reuses its buffer.
+  // Copy it, so that the cached value does not change if the caller reuses its buffer.
   const reading = attempt('the CSR', () => parseCsr(der.slice(), devices));
   if (reading.ok) remember(key, reading.value);
   return reading;
@@ -82,7 +82,7 @@ function parseCsr(der: Uint8Array, devices: readonly DeviceName[]): Csr {
   const { subject, spki, attributes } = parseInfo(info.content);
   const scheme = readSignatureAlgorithm(algorithm, 'the CSR');
   const { names: requested, keyUsages } = readRequested(attributes);
-  // For mail it is the name of somebody, which nobody has proven.
+  // For S/MIME the CN is a person's name, which has not been validated.
   const isForMail = requested.length > 0 && requested.every(({ type }) => type === 'email');
   const commonNames = commonNamesOf(subject, 'the subject of the CSR')
     .filter((text) => text !== '' && !isForMail)
@@ -110,7 +110,7 @@ function parseInfo(content: Uint8Array): {
   attributes: DerValue[];
 } {
   const fields = new DerReader(content, 'the signed part');
-  // RFC 2986 §4.1 knows only 0, many clients write 2, and nothing follows from it.
+  // RFC 2986 §4.1 defines only version 0, but many clients write 2, so it is ignored.
   fields.next(TAG.integer, 'the version');
   const subject = fields.next(TAG.sequence, 'the subject').bytes;
   const spki = fields.next(TAG.sequence, 'the public key').bytes;
@@ -120,8 +120,8 @@ function parseInfo(content: Uint8Array): {
 }
 
 /**
- * A device has what its owner likes for a common name, such as its number or "Ann's phone". None of that
- * gets into the certificate; but who asks for a host by it has to have ordered that.
+ * A device's CN can be anything, such as its serial number or "Ann's phone", and is not copied into
+ * the certificate. But a CN that names a host must be in the order.
  */
 function isOfOtherHost(text: string, devices: readonly DeviceName[]): boolean {
   if (devices.some((device) => text === partsOf(device).serial)) return false;
@@ -134,7 +134,7 @@ function readCommonName(text: string): Identifier {
   return refuse(`the CSR's CN is not a DNS name or an IP address: ${reading.reason}; omit the CN`);
 }
 
-/** Names of the subjectAltName in the extensionRequest attribute (RFC 2985 §5.4.2), and the keyUsage. */
+/** The subjectAltName names and keyUsage in the extensionRequest attribute (RFC 2985 §5.4.2). */
 function readRequested(attributes: readonly DerValue[]): {
   readonly names: readonly Identifier[];
   readonly keyUsages: readonly number[];
@@ -148,7 +148,7 @@ function readRequested(attributes: readonly DerValue[]): {
   const altName = findExtension(extensions, 'subjectAltName');
   const names = altName === undefined ? [] : readAltNames(altName.value, 'the CSR');
   const usage = findExtension(extensions, 'keyUsage');
-  // For other certificates it is ignored, whatever it holds.
+  // Only S/MIME uses the requested keyUsage; otherwise it is ignored, even if malformed.
   const isRead = usage !== undefined && names.some(({ type }) => type === 'email');
   return { names, keyUsages: isRead ? readKeyUsage(usage.value) : [] };
 }

@@ -1,5 +1,5 @@
-// Signing keys that follow from a secret, and signatures that follow from key and message: so all
-// nodes that hold the secret have one key, and sign the same bytes the same way.
+// Derives signing keys from a secret, and signs deterministically, so that all nodes with the
+// secret have the same key and produce the same signatures.
 // Invariant: no randomness.
 
 import { checkPrimeSync, createECDH, createPrivateKey, hkdfSync } from 'node:crypto';
@@ -15,21 +15,21 @@ const CURVES = {
 } as const;
 type Curve = keyof typeof CURVES;
 
-/** Of every RSA key made here; larger ones would only make answers slower. */
+/** The size of derived RSA keys. Larger ones would only slow down responses. */
 const RSA_BITS = 2048;
 const RSA_EXPONENT = 65_537n;
 /** PKCS#8 of an Ed25519 key (RFC 8410 §7) up to its seed. */
 const ED25519_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
 
-/** The key of this type that belongs to a secret. RSA takes a tenth of a second or more. */
+/** Derives a key of this type from a secret. RSA takes 100 ms or more. */
 export function keyOfSecret(type: CaKeyType, secret: Uint8Array): CaKey {
   return demand(readCaKey(pemOf(type, secret)));
 }
 
-/** A signature that is the same every time. */
+/** Signs deterministically. */
 export function signAlike(key: CaKey, message: Uint8Array): Uint8Array {
   if (!isCurve(key.type)) return key.sign(message);
-  // RFC 6979; OpenSSL would draw a number. Both hash as the curve's algorithm says.
+  // RFC 6979; OpenSSL would use a random nonce. Both use the hash that matches the curve.
   const { noble } = CURVES[key.type];
   const scalar = Uint8Array.from(key.secretBytes());
   return noble.sign(message, scalar, { format: 'der', lowS: false });
@@ -52,7 +52,7 @@ function isCurve(type: string): type is Curve {
   return Object.hasOwn(CURVES, type);
 }
 
-/** 16 bytes more than the order has make the bias of the remainder negligible (FIPS 186-5 A.2.1). */
+/** 16 bytes more than the group order make the modulo bias negligible (FIPS 186-5 A.2.1). */
 function ecJwk(type: Curve, secret: Uint8Array): { [member: string]: string } {
   const { name, crv, noble } = CURVES[type];
   const length = noble.Point.Fn.BYTES;
@@ -78,7 +78,7 @@ function rsaJwk(secret: Uint8Array): { [member: string]: string } {
   return { kty: 'RSA', ...Object.fromEntries(members) };
 }
 
-/** The first prime from a number on that the secret gives, with both upper bits set. */
+/** The first prime at or after a number derived from the secret, with its top two bits set. */
 function primeOf(secret: Uint8Array, label: string): bigint {
   const bits = BigInt(RSA_BITS / 2);
   const start = numberOf(bytes(secret, label, RSA_BITS / 16));

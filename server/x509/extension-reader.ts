@@ -1,5 +1,5 @@
-// X.509 extensions (RFC 5280 §4.2) read back from certificates and requests.
-// Invariant: a list never holds one extension twice (RFC 5280 §4.2); names come out canonical.
+// Parses X.509 extensions (RFC 5280 §4.2) in certificates and CSRs.
+// Invariant: duplicate extensions are rejected (RFC 5280 §4.2), and names are canonicalized.
 
 import {
   type Identifier,
@@ -34,7 +34,7 @@ export interface Extension {
   readonly bytes: Uint8Array;
 }
 
-/** The GeneralName choices by tag, for the sentence that refuses one. */
+/** The GeneralName choices by tag, for error messages. */
 const GENERAL_NAME_TYPES: ReadonlyMap<number, string> = new Map([
   [OTHER_NAME, 'otherName'],
   [contextTag(3, 'constructed'), 'x400Address'],
@@ -60,7 +60,7 @@ export function findExtension(list: readonly Extension[], name: OidName): Extens
   return list.find(({ oid }) => oid === OID[name]);
 }
 
-/** Names of a subjectAltName extension value, as they stand. */
+/** The names in a subjectAltName extension value, in order. */
 export function readAltNames(value: Uint8Array, what: string): Identifier[] {
   const names = childrenOf(readDer(value, TAG.sequence, 'subjectAltName'), 'subjectAltName');
   if (names.length === 0) refuse(`the subjectAltName of ${what} is empty; add the names to it`);

@@ -36,7 +36,7 @@ export type KeyUsage = keyof typeof KEY_USAGE;
 /** Tags of GeneralName (RFC 5280 §4.2.1.6) that this CA writes: [1], [2], [6] and [7], IMPLICIT. */
 export const GENERAL_NAME = { email: 0x81, dns: 0x82, uri: 0x86, ip: 0x87 } as const;
 
-/** One Extension; `criticality` DEFAULT FALSE is left out when false, as DER has it. */
+/** Encodes one Extension. DER omits `criticality` when it has its default value, false. */
 export function extension(
   name: OidName,
   criticality: 'critical' | 'not critical',
@@ -84,7 +84,7 @@ export function subjectAltName(
   return extension('subjectAltName', criticality, sequence(...names.map(generalName)));
 }
 
-/** RFC 6960 §4.2.2.2.1: nobody asks whether the certificate of a responder is revoked. */
+/** RFC 6960 §4.2.2.2.1: clients need not check a responder's certificate for revocation. */
 export function ocspNoCheck(): Uint8Array {
   return extension('ocspNoCheck', 'not critical', nullValue());
 }
@@ -94,12 +94,12 @@ export function crlDistributionPoints(url: string): Uint8Array {
   return extension('crlDistributionPoints', 'not critical', sequence(point));
 }
 
-/** There is nowhere to ask whether it was revoked (RFC 9608 §2). */
+/** Says that no revocation information is available (RFC 9608 §2). */
 export function noRevAvail(): Uint8Array {
   return extension('noRevAvail', 'not critical', nullValue());
 }
 
-/** Where to ask for status and where to get the issuer; at least one is given. */
+/** The OCSP and issuer URLs; at least one must be given. */
 export function authorityInfoAccess(urls: { ocsp?: string; caIssuers?: string }): Uint8Array {
   const rows: readonly [OidName, string | undefined][] = [
     ['accessOcsp', urls.ocsp],

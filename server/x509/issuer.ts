@@ -1,6 +1,6 @@
-// The issuing side of a CA as certificates, CRLs and OCSP answers need it: a key, and the
-// certificate that vouches for it. Invariant: subject and key identifier are the certificate's own
-// bytes, so what we issue chains to it whatever tool made it.
+// A CA's signing key and its certificate, as needed for certificates, CRLs and OCSP responses.
+// Invariant: the subject and key identifier are copied byte for byte from the certificate, so
+// everything we issue chains to it, whichever tool created it.
 
 import { hash } from 'node:crypto';
 import { type Certificate, parseCertificate } from './certificate.ts';
@@ -10,11 +10,11 @@ import type { CaKey } from './keys.ts';
 export interface Issuer {
   readonly key: CaKey;
   readonly certificate: Certificate;
-  /** The certificate's subjectKeyIdentifier, or what it would be: our authorityKeyIdentifier. */
+  /** Our authorityKeyIdentifier: the certificate's subjectKeyIdentifier, computed if absent. */
   readonly keyId: Uint8Array;
 }
 
-/** An issuer of its key and DER certificate. Throws Refusal or DerError. */
+/** Builds an issuer from its key and DER certificate. Throws Refusal or DerError. */
 export function makeIssuer(key: CaKey, certificateDer: Uint8Array): Issuer {
   const certificate = parseCertificate(certificateDer);
   const own = findExtension(certificate.extensions, 'subjectKeyIdentifier');

@@ -1,5 +1,5 @@
-// The thumbprint that a public key has as an account key (RFC 7638), so that a request with the key of
-// an account is known. Invariant: it is what io/crypto finds for the same key as a JWK.
+// The JWK thumbprint (RFC 7638) of a public key, used to detect a CSR that reuses an account key.
+// Invariant: it equals what io/crypto computes for the same key as a JWK.
 
 import { hash } from 'node:crypto';
 import type { Jwk } from '../../core/contract/primitives.ts';
@@ -13,7 +13,7 @@ export function thumbprintOf(key: PublicKey): string {
   return hash('sha256', JSON.stringify(requiredMembers(key)), 'base64url');
 }
 
-/** In the order of their names (RFC 7638 §3.2). */
+/** In lexicographic order (RFC 7638 §3.2). */
 function requiredMembers({ kind, bits }: PublicKey): Jwk {
   if (kind === 'rsa') {
     const fields = readSequence(bits, 'the RSA key');

@@ -1,6 +1,6 @@
-// Keys a CA signs with: made, read from PEM, written as PKCS#8, and the secrets derived from them.
-// Invariant: the key object is made once and kept, so that a signature costs no parsing; whatever
-// is signed with RSA, Ed25519 or ML-DSA is signed the same every time.
+// CA signing keys: generation, reading PEM, writing PKCS#8, and deriving secrets.
+// Invariant: the key object is created once, so signing needs no parsing. RSA, Ed25519 and ML-DSA
+// signatures are deterministic.
 
 import { createPrivateKey, createPublicKey, hkdfSync, type KeyObject, sign } from 'node:crypto';
 import type { Reading } from '../../core/lib/json.ts';
@@ -31,21 +31,21 @@ export type CaKeyType = KeyType;
 export interface CaKey {
   readonly type: CaKeyType;
   readonly publicKey: PublicKey;
-  /** AlgorithmIdentifier of what `sign` makes. */
+  /** The AlgorithmIdentifier of the signatures from `sign`. */
   readonly signatureAlgorithm: Uint8Array;
-  /** Signs whole messages (it hashes itself). */
+  /** Signs a whole message, not a digest. */
   sign(message: Uint8Array): Uint8Array;
   verify(message: Uint8Array, signature: Uint8Array): boolean;
   /** PKCS#8. */
   toPem(): string;
-  /** The private key as bytes that are the same in whatever form it was stored. */
+  /** The private key in a canonical form, independent of how it was stored. */
   secretBytes(): Uint8Array;
 }
 
 /** Bytes from the operating system's generator. */
 export type RandomBytes = (length: number) => Uint8Array;
 
-/** Makes a key. RSA takes a second or two. */
+/** Generates a key. RSA takes a second or two. */
 export function generateCaKey(type: CaKeyType, random: RandomBytes): CaKey {
   if (isMlDsa(type)) return mlDsaCaKey(mlDsaKeyOfSeed(type, random(32)));
   const [family, size] = type.split(':') as [string, string | undefined];
@@ -54,7 +54,7 @@ export function generateCaKey(type: CaKeyType, random: RandomBytes): CaKey {
   return nodeCaKey(newKeyPair('rsa', { modulusLength: Number(size) }).privateKey);
 }
 
-/** Reads the first private key of plain PEM. Reasons complete "key_file …: ". */
+/** Reads the first private key in unencrypted PEM. Error reasons follow "key_file …: ". */
 export function readCaKey(pem: string): Reading<CaKey> {
   return attempt('the private key', () => {
     const block = fromPem(pem).find(({ label }) => label.endsWith('PRIVATE KEY'));
@@ -81,7 +81,7 @@ function nodeCaKey(privateKey: KeyObject): CaKey {
   });
 }
 
-/** FIPS 204 lets the signer choose; without extra entropy one message has one signature. */
+/** Uses the deterministic variant of FIPS 204 signing, without extra entropy. */
 function mlDsaCaKey(key: MlDsaKey): CaKey {
   const publicKey = demand(readPublicKey(mlDsaSpki(key)));
   return caKey(key.kind, publicKey, {

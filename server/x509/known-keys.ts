@@ -1,7 +1,7 @@
-// Keys whose private half is printed in a public document. Whoever asks for a certificate or an
-// account with one has copied an example, and so can everybody else (CA/Browser Forum BR 6.1.1.3).
+// Keys whose private half appears in a public document. A client that uses one for a certificate or
+// account has copied an example, as anyone else can (CA/Browser Forum BR 6.1.1.3).
 // Invariant: one row per key; the tests hold the keys and recompute every hash.
-// Never here: keys that are weak by their structure (rsa-strength.ts).
+// Never here: structurally weak keys (rsa-strength.ts).
 
 /** SHA-256 of the DER SubjectPublicKeyInfo, unpadded base64url -> the document and its section. */
 const KNOWN_KEYS: ReadonlyMap<string, string> = new Map([

@@ -1,7 +1,7 @@
-// The certificate of a CA that issues through its log (MTC, Representing Certification Authorities): a
-// trust anchor, unsigned (RFC 9925), since its key signs nothing but subtrees and revocation lists.
-// Invariant: it is a function of id, key and URL, so every node of a cluster has the same bytes,
-// whenever it makes them.
+// The certificate of a Merkle Tree CA (MTC, Representing Certification Authorities). It is an
+// unsigned trust anchor (RFC 9925), because its key signs only subtrees and CRLs.
+// Invariant: it depends only on the id, key and URL, so every node generates the same bytes at any
+// time.
 
 import { FORMAT } from '../../core/issuance-log/format.ts';
 import { encodeTrustAnchorId, readTrustAnchorId } from '../../core/issuance-log/trust-anchor.ts';
@@ -23,33 +23,33 @@ import { attempt, demand, refuse } from './refusal.ts';
 import { signatureAlgorithmOf } from './signature-algorithm.ts';
 
 export interface LogAuthority {
-  /** Its trust anchor id, and that of its cosigner. */
+  /** Its trust anchor id, which is also its cosigner's. */
   readonly id: string;
   readonly publicKey: PublicKey;
-  /** Where its logs are, without a slash at the end; undefined if it does not say. */
+  /** The base URL of its logs, without a trailing slash; undefined if not stated. */
   readonly url: string | undefined;
-  /** The first and the last serial number that it may give. */
+  /** The range of serial numbers that it may assign. */
   readonly serials: readonly [first: bigint, last: bigint];
 }
 
-/** There is one log; a certificate of another would have a greater serial number. */
+/** There is only one log. Certificates from a later one would have higher serial numbers. */
 const LOG = 1n;
 export const FIRST_SERIAL: bigint = LOG << 48n;
 const LAST_SERIAL: bigint = ((LOG + 1n) << 48n) - 1n;
-/** Earlier than any log of this kind; and no end that anybody knows (RFC 5280 §4.1.2.5). */
+/** Starts before any such log existed, and has no well-defined expiry (RFC 5280 §4.1.2.5). */
 const VALIDITY = {
   notBeforeMs: Date.UTC(2025, 0, 1),
   notAfterMs: Date.UTC(9999, 11, 31, 23, 59, 59),
 } as const;
 const UNSIGNED = sequence(encodedOid('unsigned'));
 
-/** DER. `url`: the base of the log's addresses. */
+/** Returns DER. `url` is the log's base URL. */
 export function logAuthorityCertificate(id: string, publicKey: PublicKey, url: string): Uint8Array {
   const name = authorityName(id);
   const plan = {
     ...VALIDITY,
     serial: Uint8Array.of(1),
-    // Some programs know a trust anchor by that (RFC 9925 §3.2).
+    // Some software recognizes a trust anchor by its being self-issued (RFC 9925 §3.2).
     issuer: name,
     subject: name,
     spki: publicKey.spki,
@@ -70,7 +70,7 @@ export function authorityName(id: string): Uint8Array {
   return sequence(setOf(sequence(encodedOid('trustAnchorId'), value)));
 }
 
-/** Reads such a certificate. Reasons complete "…: ". */
+/** Parses such a certificate. Error reasons are written to follow "…: ". */
 export function readLogAuthority(der: Uint8Array): Reading<LogAuthority> {
   return attempt('the certificate', () => {
     const { subject, spki, extensions } = parseCertificate(der);
@@ -90,13 +90,13 @@ export function readLogAuthority(der: Uint8Array): Reading<LogAuthority> {
   });
 }
 
-/** The trust anchor id that a name is. Throws Refusal or DerError. */
+/** The trust anchor id that a name encodes. Throws Refusal or DerError. */
 export function authorityIn(name: Uint8Array): string {
   const expected = childrenOf(readDer(name, TAG.sequence, 'the subject'), 'the subject')[0];
   const attribute = expected && childrenOf(expected, 'the subject')[0];
   const value = attribute && childrenOf(attribute, 'the subject')[1];
   const id = readTrustAnchorId((value && textOf(value)) ?? '');
-  // Whatever else a name may have in it, this is how the draft writes it.
+  // Accept only the exact encoding that the draft specifies.
   if (id === undefined || Buffer.compare(authorityName(id), name) !== 0) {
     return refuse('its subject is not a trust anchor ID');
   }

@@ -1,7 +1,7 @@
-// What stands in the log of a Merkle Tree certificate, and the certificate made of it again (MTC, Log
-// Entries and Certificate Format). The entry is the part of the certificate that would be signed, with
-// a hash in place of the key, and without what only the place in the log decides.
-// Invariant: entry and certificate make each other, byte by byte.
+// Converts between a Merkle Tree Certificate and its log entry (MTC, Log Entries and Certificate
+// Format). The entry is the TBSCertificate with a hash in place of the key, and without the fields
+// that depend on its position in the log.
+// Invariant: the conversion round-trips byte for byte.
 
 import { concatBytes } from '../../core/lib/bytes.ts';
 import { bitString, contextTag, integer, octetString, sequence, TAG } from '../../io/crypto/der.ts';
@@ -17,12 +17,12 @@ import { encodedOid } from './oids.ts';
 
 export const PROOF_ALGORITHM: Uint8Array = sequence(encodedOid('mtcProof'));
 
-/** The contents bytes of the TBSCertificateLogEntry that a plan makes; its serial has no say. */
+/** The contents octets of a plan's TBSCertificateLogEntry, which has no serial number. */
 export function planLogEntry(plan: Omit<CertificatePlan, 'serial'>): Uint8Array {
   return logEntryOf(encodeTbs({ ...plan, serial: Uint8Array.of(0) }, PROOF_ALGORITHM));
 }
 
-/** The same of the part of a certificate that would be signed. Throws DerError. */
+/** Like `planLogEntry`, but from a TBSCertificate. Throws DerError. */
 export function logEntryOf(tbs: Uint8Array): Uint8Array {
   const what = 'the certificate';
   const fields = readSequence(tbs, what);
@@ -44,7 +44,7 @@ export function logEntryOf(tbs: Uint8Array): Uint8Array {
   );
 }
 
-/** The whole certificate, DER. `entry`: what `planLogEntry` made; `spki`: the key that it hashes. */
+/** The whole certificate as DER. `entry` is from `planLogEntry`; `spki` is the key it hashes. */
 export function certificateOfEntry(
   entry: Uint8Array,
   spki: Uint8Array,
@@ -63,14 +63,14 @@ export function certificateOfEntry(
   return sequence(tbs, PROOF_ALGORITHM, bitString(proof));
 }
 
-/** What an entry says, as its certificate would; but for key, serial number and proof. */
+/** The certificate fields in an entry: all but the key, serial number and proof. */
 export function readLogEntry(
   entry: Uint8Array,
 ): Pick<Certificate, 'notBeforeMs' | 'notAfterMs' | 'extensions'> {
   return parseCertificate(certificateOfEntry(entry, sequence(), 0n, new Uint8Array(0)));
 }
 
-/** Whether a certificate is proven by a log, and not signed. */
+/** Whether a certificate carries a log proof instead of a signature. */
 export function isFromLog({ signedAlgorithm }: { readonly signedAlgorithm: Uint8Array }): boolean {
   return Buffer.compare(signedAlgorithm, PROOF_ALGORITHM) === 0;
 }

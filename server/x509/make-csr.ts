@@ -1,5 +1,5 @@
-// Makes certificate requests (PKCS#10, RFC 2986): what a client does, for the load generator and
-// the tests. Invariant: what is made here, csr.ts reads.
+// Creates CSRs (PKCS#10, RFC 2986) as a client would, for the load generator and the tests.
+// Invariant: csr.ts can read everything created here.
 
 import type { Identifier } from '../../core/contract/identifier.ts';
 import { bitString, contextTag, encode, integer, sequence, setOf } from '../../io/crypto/der.ts';
@@ -9,9 +9,9 @@ import { encodeName } from './name.ts';
 import { encodedOid } from './oids.ts';
 
 export interface CsrContent {
-  /** Anything that signs; CA keys do. */
+  /** Any signing key, such as a CaKey. */
   readonly key: Pick<CaKey, 'publicKey' | 'signatureAlgorithm' | 'sign'>;
-  /** Without any, the request has no subjectAltName. */
+  /** If empty, the CSR has no subjectAltName. */
   readonly names: readonly Identifier[];
   readonly commonName?: string;
 }

@@ -1,6 +1,6 @@
-// ML-DSA private keys in PKCS#8 (RFC 9881 §6): seed, expandedKey and both forms are read; the seed
-// form is written, the expanded one only for a key whose seed nobody has.
-// Invariant: a seed and an expanded key that stand side by side belong together (RFC 9881 §8.2).
+// ML-DSA private keys in PKCS#8 (RFC 9881 §6). Reads the `seed`, `expandedKey` and `both` forms.
+// Writes the seed form, or the expanded form if the seed is unknown.
+// Invariant: when both are present, the seed and the expanded key must match (RFC 9881 §8.2).
 
 import { equalBytes } from '../../core/lib/bytes.ts';
 import {
@@ -21,7 +21,7 @@ const SEED_LENGTH = 32;
 
 export interface MlDsaKey {
   readonly kind: MlDsaKind;
-  /** Undefined when only the expanded key is known; it cannot be turned back. */
+  /** Undefined if only the expanded key is known, since the seed cannot be recovered from it. */
   readonly seed: Uint8Array | undefined;
   readonly expanded: Uint8Array;
   readonly publicKey: Uint8Array;

@@ -1,6 +1,6 @@
-// Distinguished names (RFC 5280 §4.1.2.4): made for our own certificates, and read for the common
-// names of requests. Invariant: a name read from a certificate is copied as bytes, never decoded and
-// encoded again.
+// Distinguished names (RFC 5280 §4.1.2.4): encodes those of our certificates, and reads the common
+// names of CSRs.
+// Invariant: a name from a certificate is copied as bytes, never decoded and re-encoded.
 
 import { SUBJECT_PARTS, type SubjectPart } from '../../core/contract/issuance.ts';
 import { equalBytes, toHex } from '../../core/lib/bytes.ts';
@@ -15,7 +15,7 @@ import {
 import { encodedOid, OID } from './oids.ts';
 import { refuse } from './refusal.ts';
 
-/** Upper bound of a common name and of an organization, characters (RFC 5280 appendix A.1). */
+/** The maximum length of a common name or organization, in characters (RFC 5280 appendix A.1). */
 export const MAX_NAME_PART = 64;
 
 /** DER of a name with the parts that are given, the common name last. */
@@ -27,7 +27,7 @@ export function encodeName(
   const attributes = ([...SUBJECT_PARTS, 'commonName'] as const)
     .filter((type) => parts[type] !== undefined)
     .map((type) => {
-      // Two letters, which appendix A.1 wants to be a PrintableString.
+      // Appendix A.1 requires a PrintableString for the two-letter country code.
       const tag = type === 'country' ? TAG.printableString : TAG.utf8String;
       const value = characterString(tag, parts[type]!);
       return setOf(sequence(encodedOid(type), value));
@@ -41,8 +41,8 @@ export function isEmptyName(name: Uint8Array): boolean {
 }
 
 /**
- * Whether two DER names are the same, in whatever string types they were written (RFC 5280 §7.1).
- * Throws Refusal or DerError.
+ * Whether two DER names are equal, regardless of their string types (RFC 5280 §7.1). Throws Refusal
+ * or DerError.
  */
 export function isSameName(left: Uint8Array, right: Uint8Array): boolean {
   return equalBytes(left, right) || comparable(left) === comparable(right);
@@ -63,7 +63,7 @@ function comparable(name: Uint8Array): string {
   return JSON.stringify(attributes);
 }
 
-/** All common names in a DER name, in the order they stand in. Throws Refusal or DerError. */
+/** All common names in a DER name, in order. Throws Refusal or DerError. */
 export function commonNamesOf(name: Uint8Array, what: string): string[] {
   const relativeNames = childrenOf(readDer(name, TAG.sequence, what), what);
   return relativeNames.flatMap((relative) => {

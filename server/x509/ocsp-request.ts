@@ -1,6 +1,6 @@
-// OCSP requests (RFC 6960 §4.1): whose status is asked for, and the nonce that the answer is to carry.
-// A signature and the name of who asks are passed over (RFC 5019 §2.1.2).
-// Invariant: what names a certificate is given back byte for byte, since clients compare it.
+// Parses OCSP requests (RFC 6960 §4.1): the certificates in question and the nonce to echo. The
+// signature and requestorName are ignored (RFC 5019 §2.1.2).
+// Invariant: each CertID is echoed byte for byte, since clients compare it.
 
 import { toHex } from '../../core/lib/bytes.ts';
 import type { Reading } from '../../core/lib/json.ts';
@@ -17,15 +17,15 @@ import { type Extension, findExtension, readExtensions } from './extension-reade
 import { OID } from './oids.ts';
 import { attempt, refuse } from './refusal.ts';
 
-/** By which hashes clients name an issuer; names are those of node:crypto. */
+/** The hash algorithms supported in a CertID, by their node:crypto names. */
 export const CERT_ID_HASHES = ['sha1', 'sha256', 'sha384', 'sha512'] as const;
 export type CertIdHash = (typeof CERT_ID_HASHES)[number];
 
-/** A certificate, as a client names it. */
+/** A client's reference to a certificate. */
 export interface CertId {
   /** The whole CertID, DER. */
   readonly der: Uint8Array;
-  /** Undefined: one that no issuer is known by here. */
+  /** Undefined if the hash algorithm is not supported. */
   readonly hash: CertIdHash | undefined;
   readonly issuerNameHash: Uint8Array;
   readonly issuerKeyHash: Uint8Array;
@@ -34,11 +34,11 @@ export interface CertId {
 }
 
 export interface OcspRequest {
-  /** One at least. */
+  /** Never empty. */
   readonly certIds: readonly CertId[];
-  /** The value of the extension as it came, which is how it goes back. */
+  /** The raw extension value, which the response echoes. */
   readonly nonce: Uint8Array | undefined;
-  /** False: one of its extensions is critical, and not known here (§4.1.2). */
+  /** False if the request has an unknown critical extension (§4.1.2). */
   readonly isUnderstood: boolean;
 }
 
@@ -78,7 +78,7 @@ function readTbs(content: Uint8Array): OcspRequest {
   return { certIds, nonce: nonceIn(extensions), isUnderstood };
 }
 
-/** There is but one version, v1, whose number is 0. */
+/** The only version is v1, encoded as 0. */
 function requireFirst({ content }: DerValue): void {
   const number = smallIntegerOf(readDer(content, TAG.integer, 'the version'), 'the version');
   if (number !== 0) refuse('the request has an unknown version');
@@ -100,7 +100,7 @@ function readCertId({ bytes, content }: DerValue): CertId {
   return { der: bytes, hash, issuerNameHash, issuerKeyHash, serial: toHex(serial) };
 }
 
-/** Without parameters or with NULL, as both are found. */
+/** Parameters may be absent or NULL; clients send both. */
 function readHash({ content }: DerValue): CertIdHash | undefined {
   const fields = new DerReader(content, 'the hash');
   const oid = objectIdentifierOf(fields.next(TAG.objectIdentifier, 'the hash'), 'the hash');
@@ -112,8 +112,8 @@ function readHash({ content }: DerValue): CertIdHash | undefined {
 }
 
 /**
- * RFC 9654 §2.1: OCTET STRING (SIZE (1..128)). RFC 6960 could be read as if the value were the nonce
- * itself, and programs that use Bouncy Castle, such as Netty, send it so.
+ * RFC 9654 §2.1: OCTET STRING (SIZE (1..128)). RFC 6960 can be read as making the extension value
+ * the bare nonce, and Bouncy Castle users such as Netty send it that way.
  */
 function nonceIn(extensions: readonly Extension[]): Uint8Array | undefined {
   const value = findExtension(extensions, 'ocspNonce')?.value;

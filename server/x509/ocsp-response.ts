@@ -1,6 +1,6 @@
-// OCSP responses (RFC 6960 §4.2), with the responder named by its key, as RFC 5019 has it.
-// Invariant: what is signed follows from the content alone; with a signer that signs the same bytes
-// the same way, so does the whole answer.
+// Builds OCSP responses (RFC 6960 §4.2), identifying the responder by key as in RFC 5019.
+// Invariant: the signed data depends only on the content, so a deterministic signer gives a
+// deterministic response.
 
 import { hash } from 'node:crypto';
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
@@ -18,7 +18,7 @@ import { extension } from './extensions.ts';
 import { encodedOid } from './oids.ts';
 import type { PublicKey } from './public-key.ts';
 
-/** OCSPResponseStatus of answers that hold nothing (§4.2.1). */
+/** The OCSPResponseStatus values of error responses (§4.2.1). */
 const FAILURES = { malformedRequest: 1, internalError: 2, tryLater: 3, unauthorized: 6 } as const;
 export type OcspFailure = keyof typeof FAILURES;
 
@@ -28,14 +28,14 @@ export type CertStatus =
   /** `reason`: a value of REVOCATION_REASONS. */
   | { readonly atMs: number; readonly reason: number };
 
-/** How a certificate stands, and since when. */
+/** A certificate's status, and the time from which it applies. */
 export interface Standing {
   readonly status: CertStatus;
   readonly sinceMs: number;
 }
 
 export interface SingleResponse {
-  /** As the client has named the certificate. */
+  /** The CertID from the request. */
   readonly certId: Uint8Array;
   readonly status: CertStatus;
   readonly thisUpdateMs: number;
@@ -49,7 +49,7 @@ export interface OcspContent {
   readonly nonce?: Uint8Array | undefined;
 }
 
-/** Who answers for a CA. */
+/** Signs a CA's OCSP responses. */
 export interface OcspSigner {
   readonly publicKey: PublicKey;
   readonly signatureAlgorithm: Uint8Array;
@@ -58,12 +58,12 @@ export interface OcspSigner {
   readonly certificate: Uint8Array | undefined;
 }
 
-/** An unsigned answer that says only why there is none. */
+/** An unsigned error response. */
 export function ocspFailure(failure: OcspFailure): Uint8Array {
   return sequence(encode(TAG.enumerated, Uint8Array.of(FAILURES[failure])));
 }
 
-/** A signed answer, DER. */
+/** A signed response, as DER. */
 export function buildOcspResponse(content: OcspContent, signer: OcspSigner): Uint8Array {
   const { responses, producedAtMs, nonce } = content;
   const tbs = sequence(

@@ -1,4 +1,4 @@
-// The object identifiers this CA reads and writes, by name, with their encodings made once.
+// The object identifiers that this CA reads and writes, by name, with cached encodings.
 // Invariant: one row per identifier.
 
 import type { DottedOid } from '../../core/contract/issuance.ts';
@@ -59,7 +59,7 @@ export const OID = {
   ecdsaWithSha256: '1.2.840.10045.4.3.2',
   ecdsaWithSha384: '1.2.840.10045.4.3.3',
   ecdsaWithSha512: '1.2.840.10045.4.3.4',
-  // No signature at all, and one that a log proves (RFC 9925 §3.1; Merkle Tree Certificates).
+  // Unsigned certificates and log proofs (RFC 9925 §3.1; Merkle Tree Certificates).
   unsigned: '1.3.6.1.5.5.7.6.36',
   mtcProof: FORMAT.proofAlgorithm as string,
   trustAnchorId: FORMAT.trustAnchorAttribute as string,

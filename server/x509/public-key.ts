@@ -1,7 +1,7 @@
-// SubjectPublicKeyInfo (RFC 5280 §4.1.2.7): which public keys may stand in a certificate or own an
-// account, and why others may not (CA/Browser Forum BR 6.1.1.3, 6.1.5, 6.1.6).
-// Invariant: a PublicKey is strict DER, of a listed kind, usable for verification, its point on
-// its curve, and neither weak nor published.
+// Parses SubjectPublicKeyInfo (RFC 5280 §4.1.2.7) and decides which keys are allowed for
+// certificates and accounts (CA/Browser Forum BR 6.1.1.3, 6.1.5, 6.1.6).
+// Invariant: a PublicKey is strict DER, of a supported kind, usable for verification, on its curve,
+// and neither weak nor published.
 
 import { createPublicKey, hash, type KeyObject } from 'node:crypto';
 import { toHex } from '../../core/lib/bytes.ts';
@@ -28,7 +28,7 @@ export interface PublicKey {
   readonly kind: KeyKind;
   /** The DER it was read from. */
   readonly spki: Uint8Array;
-  /** SHA-256 over it, unpadded base64url. */
+  /** SHA-256 of `spki`, as unpadded base64url. */
   readonly spkiHash: string;
   /** Content of the subjectPublicKey BIT STRING. */
   readonly bits: Uint8Array;
@@ -38,9 +38,9 @@ export interface PublicKey {
 
 interface KindRow {
   readonly kind: KeyKind;
-  /** AlgorithmIdentifier as DER; anything else is another kind. */
+  /** The exact DER AlgorithmIdentifier of this kind. */
   readonly algorithm: Uint8Array;
-  /** Bytes of `bits`; RSA's vary. */
+  /** The length of `bits` in bytes, which varies for RSA. */
   readonly length: number;
 }
 
@@ -61,12 +61,12 @@ const KIND_BY_ALGORITHM: ReadonlyMap<string, KindRow> = new Map(
 const SUPPORTED =
   'use EC P-256, P-384 or P-521, RSA (2048 to 8192 bits), Ed25519, or ML-DSA-44, -65 or -87';
 
-/** Reads and judges a DER SubjectPublicKeyInfo. Reasons are whole sentences. */
+/** Parses and validates a DER SubjectPublicKeyInfo. Error reasons are whole sentences. */
 export function readPublicKey(spki: Uint8Array): Reading<PublicKey> {
   return attempt('the public key', () => parsePublicKey(spki));
 }
 
-/** The kind of a key with the size of RSA's, as the configuration writes it: `rsa:2048`. */
+/** A key's type as written in the configuration, with the size for RSA: `rsa:2048`. */
 export function keyTypeOf({ kind, keyObject }: Pick<PublicKey, 'kind' | 'keyObject'>): string {
   return kind === 'rsa' ? `rsa:${keyObject?.asymmetricKeyDetails?.modulusLength}` : kind;
 }
@@ -146,7 +146,7 @@ function checkedRsaKey(spki: Uint8Array, bits: Uint8Array): KeyObject {
   return importSpki(spki);
 }
 
-/** Everything has been checked; should OpenSSL still say no, it must not take the node down. */
+/** The key is already validated, but an OpenSSL error still must not crash the node. */
 function importSpki(spki: Uint8Array): KeyObject {
   try {
     return createPublicKey({ key: Buffer.from(spki), format: 'der', type: 'spki' });

@@ -1,7 +1,7 @@
-// How code that reads untrusted X.509 structures says no: it throws a Refusal with one sentence,
-// and the function at the border turns that into a Reading.
-// Invariant: what a border function is handed, it returns a Reading; only our own bugs get through
-// as exceptions.
+// Error handling for parsers of untrusted X.509 data: they throw a Refusal with a one-sentence
+// reason, and the public entry point converts it into a Reading.
+// Invariant: an entry point returns a Reading for any input; only our own bugs escape as
+// exceptions.
 
 import type { Reading } from '../../core/lib/json.ts';
 import { DerError } from '../../io/crypto/der-reader.ts';
@@ -11,17 +11,17 @@ export class Refusal extends Error {
   override readonly name = 'Refusal';
 }
 
-/** Refuses with a sentence that names the mistake and the fix. */
+/** Throws a Refusal. The reason should name the error and the fix. */
 export function refuse(reason: string): never {
   throw new Refusal(reason);
 }
 
-/** The value of a reading, or a refusal with its reason. */
+/** Unwraps a Reading, or throws a Refusal with its reason. */
 export function demand<T>(reading: Reading<T>): T {
   return reading.ok ? reading.value : refuse(reading.reason);
 }
 
-/** Runs a reader; `what` names the whole in the sentence about broken DER, such as "the CSR". */
+/** Runs a parser. `what` names the input in errors about malformed DER, such as "the CSR". */
 export function attempt<T>(what: string, read: () => T): Reading<T> {
   try {
     return { ok: true, value: read() };

@@ -1,14 +1,14 @@
-// Whether an RSA modulus can be factored by anybody (CA/Browser Forum BR 6.1.1.3, 6.1.6): small
-// factors, the ROCA structure (CVE-2017-15361), and primes too close to each other (Fermat).
+// Detects easily factored RSA moduli (CA/Browser Forum BR 6.1.1.3, 6.1.6): small factors, the ROCA
+// structure (CVE-2017-15361), and primes too close to each other (Fermat).
 // Invariant: a modulus of two random primes passes.
 
-/** Primes below 752, which BR 6.1.6 wants tried. */
+/** The primes below 752, which BR 6.1.6 says to try as factors. */
 const SMALL_PRIMES: readonly number[] = primesBelow(752);
 const PRIMORIAL = SMALL_PRIMES.reduce((product, prime) => product * BigInt(prime), 1n);
 
 /**
- * ROCA moduli are powers of 65537 modulo every prime up to 167. The row holds, for each of those
- * primes where that says something, the residues such a modulus can have.
+ * ROCA moduli are powers of 65537 modulo every prime up to 167. For each prime where that rules out
+ * any residue, this lists the residues that such a modulus can have.
  */
 const ROCA_RESIDUES: readonly (readonly [prime: number, residues: ReadonlySet<number>])[] =
   SMALL_PRIMES.filter((prime) => prime > 2 && prime <= 167)
@@ -25,7 +25,7 @@ const SQUARE_SIEVES: readonly (readonly [modulus: bigint, squares: ReadonlySet<n
   [2431n, squaresModulo(2431)],
 ];
 
-/** Why anybody could factor this modulus, as the end of a sentence; undefined when sound. */
+/** Why this modulus is easy to factor, as the end of a sentence; undefined if it is sound. */
 export function rsaWeakness(modulus: bigint): string | undefined {
   const small = smallFactor(modulus);
   if (small !== undefined) return `is divisible by ${small}`;
@@ -45,7 +45,7 @@ function hasRocaStructure(modulus: bigint): boolean {
   return ROCA_RESIDUES.every(([prime, residues]) => residues.has(Number(rest % BigInt(prime))));
 }
 
-/** Looks for a, b with a² − b² = modulus, a counted up from the square root. */
+/** Looks for a, b with a² − b² = modulus, counting a up from the square root. */
 function hasCloseFactors(modulus: bigint): boolean {
   let a = squareRoot(modulus);
   if (a * a < modulus) a += 1n;

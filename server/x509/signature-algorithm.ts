@@ -1,6 +1,6 @@
-// AlgorithmIdentifiers of signatures (RFC 4055, RFC 5758 §3.2, RFC 8410 §3, RFC 9881 §3): which
-// ones we make, which ones we verify, and how.
-// Invariant: one row per algorithm; anything with SHA-1, MD5 or an unknown OID is refused by name.
+// Signature AlgorithmIdentifiers (RFC 4055, RFC 5758 §3.2, RFC 8410 §3, RFC 9881 §3): which ones we
+// sign with, which ones we verify, and how.
+// Invariant: one row per algorithm; SHA-1, MD5 and unknown OIDs are rejected by name.
 
 import { constants, verify } from 'node:crypto';
 import { contextTag, nullValue, sequence, TAG } from '../../io/crypto/der.ts';
@@ -74,13 +74,13 @@ const CA_ALGORITHMS = {
   'ml-dsa-87': 'mlDsa87',
 } as const satisfies Record<KeyKind, OidName>;
 
-/** Why nobody believes what was signed so; undefined for all that is not known to be broken. */
+/** Why signatures with this algorithm are not trusted; undefined unless known to be broken. */
 export function brokenSignature(der: Uint8Array, what: string): string | undefined {
   const reading = attempt(what, () => readSignatureAlgorithm(der, what));
   return reading.ok || !/ (?:SHA-1|MD\d)\b/.test(reading.reason) ? undefined : reading.reason;
 }
 
-/** Reads an AlgorithmIdentifier. Throws a Refusal or DerError. `what` is what it signs. */
+/** Parses an AlgorithmIdentifier. `what` names the signed object. Throws Refusal or DerError. */
 export function readSignatureAlgorithm(der: Uint8Array, what: string): SignatureAlgorithm {
   const name = `the signature algorithm of ${what}`;
   const fields = readSequence(der, name);

@@ -1,14 +1,14 @@
-// What pages for operators do in a browser: they send what was decided, and fetch anew what lives. What
-// there is to do stands in the attributes of the page; this script knows no page.
-// Invariant: answers of the server are set as text, and only whole pages of its own as markup.
-// Never here: an import, so that it is one file.
+// The console's browser script: submits actions and refreshes live sections. It is driven by HTML
+// attributes and knows nothing about specific pages.
+// Invariant: API responses are inserted as text; only the server's own pages are used as markup. It
+// has no imports, so that it is served as one file.
 
-/** Tells the server that nobody has touched anything, so that an idle session ends. */
+/** Marks a request as automatic, so that it does not keep an idle session alive. */
 const BACKGROUND: HeadersInit = { Accept: 'text/html', 'Akamu-Background': '1' };
-/** After that the page says that it shows something old. */
+/** After this long, the page says that its data is stale. */
 const TIMEOUT_MS = 30_000;
 const COPIED_MS = 1_500;
-/** What the server says only once, and what belongs to it. */
+/** Response members that the server reveals only once. */
 const SECRETS = ['token', 'secret'];
 const SHOWN: { readonly [name: string]: string } = {
   name: 'Operator',
@@ -39,12 +39,12 @@ document.addEventListener('submit', (event) => {
 
 for (const region of document.querySelectorAll<HTMLElement>('[data-live]')) keepAlive(region);
 void beginFirst();
-// On a phone the row of pages is wider than the window.
+// On a phone, the navigation row is wider than the window.
 document
   .querySelector('nav [aria-current]')
   ?.scrollIntoView({ block: 'nearest', inline: 'center' });
 
-/** Sends a call such as `POST /admin/revoke`, and shows what came of it. */
+/** Sends a call such as `POST /admin/revoke`, and shows the result. */
 async function perform(source: HTMLElement, call: string, body: Json): Promise<void> {
   const [method = 'POST', path = '/'] = call.split(' ');
   const buttons = source.querySelectorAll('button');
@@ -117,7 +117,7 @@ function refusalIn(status: number, { error, fix }: Json): string {
   return typeof fix === 'string' ? `${error}; ${fix}` : error;
 }
 
-/** `name:integer` and the like say what a value is; what was left empty is not sent. */
+/** A suffix, as in `name:integer`, gives a field's type. Empty fields are not sent. */
 function fieldsOf(form: HTMLFormElement): Json {
   const found = [...new FormData(form)].flatMap(([field, text]): [string, unknown][] => {
     const [name = '', type] = field.split(':');
@@ -137,11 +137,11 @@ function fieldsOf(form: HTMLFormElement): Json {
   return Object.fromEntries(found);
 }
 
-/** Fetches the page again and again while somebody sees it, and exchanges one part of it. */
+/** Polls the page while it is visible, and replaces one section of it. */
 function keepAlive({ id, dataset }: HTMLElement): void {
   let isAsking = false;
   setInterval(() => {
-    // To count in a large database can take longer than this pause.
+    // Counting in a large database can take longer than the polling interval.
     if (isAsking || document.hidden || document.querySelector('dialog[open]') !== null) return;
     isAsking = true;
     void renew(id).finally(() => {
@@ -170,7 +170,7 @@ async function renew(id: string): Promise<void> {
   }
 }
 
-/** Whoever starts a new server gets a link with a secret, and becomes its first administrator. */
+/** Creates the first administrator, using the secret in the link that a new server prints. */
 async function beginFirst(): Promise<void> {
   const first = /^#first=([\w-]+)$/.exec(location.hash)?.[1];
   const form = document.getElementById('login');

@@ -1,6 +1,6 @@
-// A Chromium without a window, for tests of pages: it goes to addresses, runs expressions in the page and
-// remembers what went wrong there. Spoken to over a pipe (the DevTools protocol), so it needs no package.
-// Invariant: it visits only what a test names, and its profile is gone with it.
+// Headless Chromium for page tests: opens URLs, evaluates expressions and collects page errors. It
+// uses the DevTools protocol over a pipe, so it needs no package.
+// Invariant: it visits only the URLs that a test names, and its profile is deleted on close.
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -18,10 +18,10 @@ const NAMES = ['chromium', 'chromium-browser', 'google-chrome'];
 const FLAGS = `--headless --remote-debugging-pipe --disable-gpu --disable-quic --no-first-run
   --disable-background-networking --disable-component-update --disable-sync`;
 const LIMIT_MS = 30_000;
-/** An expression that comes while one page takes the place of another may never be answered. */
+/** An expression sent during a navigation may never get a response. */
 const ATTEMPT_MS = 3_000;
 
-/** A suite that needs a browser: without one it is counted as skipped. The caller runs it. */
+/** A suite that is skipped if no browser is installed. The caller runs it. */
 export function suiteInChromium(
   what: string,
   define: (test: Test, start: () => Promise<Chromium>) => void,
@@ -34,7 +34,7 @@ export function suiteInChromium(
   return tests;
 }
 
-/** The program, or undefined where there is none. */
+/** The executable, or undefined if none is installed. */
 function findChromium(): string | undefined {
   return [process.env['AKAMU_TEST_CHROMIUM'] ?? '', ...NAMES].find((name) => {
     try {
@@ -46,7 +46,7 @@ function findChromium(): string | undefined {
 }
 
 export class Chromium {
-  /** Errors of scripts, and what the policy of a page has refused. */
+  /** Script errors and Content-Security-Policy violations. */
   readonly troubles: string[] = [];
   readonly #process: ChildProcess;
   readonly #profile: string;
@@ -57,19 +57,19 @@ export class Chromium {
 
   private constructor(program: string) {
     this.#profile = mkdtempSync(join(tmpdir(), 'akamu-chromium-'));
-    // Root has no sandbox, and Chromium refuses to start without being told.
+    // The sandbox does not work as root, and Chromium will not start without this flag.
     const more = process.getuid?.() === 0 ? ['--no-sandbox'] : [];
     const flags = [...FLAGS.split(/\s+/), ...more, `--user-data-dir=${this.#profile}`];
     this.#process = spawn(program, [...flags, 'about:blank'], {
       stdio: ['ignore', 'ignore', 'ignore', 'pipe', 'pipe'],
-      // What it leaves when it is killed goes with the profile.
+      // Temporary files left after a kill are deleted with the profile.
       env: { ...process.env, TMPDIR: this.#profile },
     });
     this.#process.once('exit', () => {
       this.#isGone = true;
       for (const answer of this.#waiting.values()) answer({ error: { message: 'it ended' } });
     });
-    // Whoever waits for an answer hears that it ended.
+    // Pending calls are rejected when the process exits.
     this.#process.stdio[3]?.on('error', () => {});
     let rest = '';
     (this.#process.stdio[4] as Readable).setEncoding('utf8').on('data', (text: string) => {
@@ -106,10 +106,10 @@ export class Chromium {
     return result.value;
   }
 
-  /** Waits until an expression is true, also while the page is exchanged for another. */
+  /** Waits until an expression is true, even across a navigation. */
   async until(expression: string): Promise<void> {
     const endMs = performance.now() + LIMIT_MS;
-    // A page has its script only once it is complete.
+    // A page's script has run only once the page has loaded.
     const whole = `document.readyState === 'complete' && !!(${expression})`;
     const look = (): Promise<boolean> => {
       const late = sleep(ATTEMPT_MS, false, { ref: false });
@@ -136,7 +136,7 @@ export class Chromium {
 
   async close(): Promise<void> {
     const ended = new Promise((resolve) => this.#process.once('exit', resolve));
-    // Asked to, it ends with all its processes; those that a kill leaves go on writing for a while.
+    // A graceful close ends all of its processes; after a kill, some keep writing for a while.
     this.#session = undefined;
     const isAsked = this.call('Browser.close').then(
       () => ended,

@@ -1,4 +1,4 @@
-// A log in memory with a key, as nodes serve it, and what can be done to it behind its key's back.
+// An in-memory signed log, served as a node would serve it, with ways to tamper with it.
 
 import type { LoggedEntry } from '../../../core/issuance-log/rows.ts';
 import { MemoryTiles } from '../../../core/issuance-log/testing/memory-tiles.ts';
@@ -10,7 +10,7 @@ import { answerTo, LOG_PATH, type LogView } from '../pages.ts';
 
 export const LOG_URL = 'http://ca.example.com/ca/log';
 
-/** The same seed is the same key. */
+/** The same seed gives the same key. */
 export function testLog(seed = 1, id = '32473.1'): IssuanceLog {
   const key = generateCaKey('ml-dsa-44', (length) => new Uint8Array(length).fill(seed));
   return openIssuanceLog({ id, url: LOG_URL, intervalMs: 1000 }, { key, founder: 'n0' });
@@ -60,7 +60,7 @@ export class ServedLog {
     };
   }
 
-  /** What a server answers, by a path as in `tile/0/000`; undefined where it has nothing. */
+  /** The response for a path such as `tile/0/000`; undefined if it does not exist. */
   readonly resource = async (path: string): Promise<Uint8Array | undefined> => {
     const { status, body } = await answerTo(this.view, `${LOG_PATH}/1/${path}`);
     return status === 200 ? Buffer.from(body) : undefined;

@@ -1,4 +1,4 @@
-// An outside cosigner, word for word as c2sp.org/tlog-witness has `add-checkpoint`.
+// An external cosigner that implements `add-checkpoint` exactly as in c2sp.org/tlog-witness.
 
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -23,7 +23,7 @@ export class Witness {
   readonly log: Cosigner;
   seen: Checkpoint | undefined;
   url = '';
-  /** The status of each answer. */
+  /** The HTTP status of each response. */
   readonly answers: number[] = [];
   #server: Server | undefined;
 
