@@ -1,33 +1,32 @@
-// Everything that a database holds, copied into another one: how a backup is made of a server, and
-// how any backup is restored.
-// Invariant: what is copied is of one moment, as far as the source stands still; memory does not grow
-// with it; a copy that was broken off says so.
+// Copies one database into another. Used to back up a database server and to restore any backup.
+// Invariant: the copy is a consistent snapshot provided that the source does not change. Memory use
+// is bounded, and an interrupted copy is marked as unfinished.
 
 import { hash } from 'node:crypto';
 import type { Selection } from '../../core/crdt/columns.ts';
 import { type FoundRow, recordOf } from './row.ts';
 import type { Store } from './store.ts';
 
-/** What a copy reads. */
+/** The database that a copy reads from. */
 export interface Source {
   meta(): Promise<[key: string, value: string][]>;
-  /** The first kind of record beyond this one, in the order of the database. */
+  /** The next record kind after this one, in the database's sort order. */
   kindAfter(kind: string): Promise<string | undefined>;
   select(selection: Selection): Promise<FoundRow[]>;
 }
 
-/** The fact that a database has while it holds only a part of a copy: of which one. */
+/** The metadata key that is set while a copy is incomplete. Its value identifies the source. */
 export const UNFINISHED = 'copy/unfinished';
 
-/** Tells one backup from another. */
+/** A fingerprint that distinguishes one backup from another. */
 export async function markOf(source: Source): Promise<string> {
   return hash('sha256', JSON.stringify(await source.meta()));
 }
 
-/** Few enough that the largest records still fit into memory together. */
+/** Small enough that a page of the largest records fits in memory. */
 const PAGE_RECORDS = 500;
 
-/** Answers how many records there were. */
+/** Returns the number of records copied. */
 export async function copyAll(source: Source, target: Store): Promise<number> {
   const mark = await markOf(source);
   await target.commit({ records: [], forget: [], meta: new Map([[UNFINISHED, mark]]) });
@@ -43,7 +42,7 @@ export async function copyAll(source: Source, target: Store): Promise<number> {
     }
     kind = await source.kindAfter(kind);
   }
-  // Last: without these facts what was copied before is nobody's database.
+  // Metadata goes last: until it is written, the copied records do not belong to any node.
   const meta = new Map<string, string | null>([...(await source.meta()), [UNFINISHED, null]]);
   await target.commit({ records: [], forget: [], meta });
   return count;

@@ -1,6 +1,6 @@
-// The issuance log as it lies in this node's database, for whoever serves or checks it.
-// Invariant: reads a few rows at a time, however long the log is; a row that is not there yet is
-// undefined. Never here: HTTP, formats of the drafts, writing.
+// Reads the issuance log from this node's database, for serving or verifying it.
+// Invariant: reads a few rows at a time, however long the log is. A row that does not exist yet is
+// undefined. Never here: HTTP, the drafts' wire formats, writing.
 
 import { FORMAT } from '../../core/issuance-log/format.ts';
 import {
@@ -33,16 +33,16 @@ export class LogReader {
     return record && checkpointOf(record);
   }
 
-  /** The hashes of a tile, one after the other. It may have more than the checkpoint speaks of. */
+  /** A tile's hashes, concatenated. There may be more than the checkpoint covers. */
   async tile(level: number, index: number): Promise<Uint8Array | undefined> {
     const [record] = await this.#store.load([tileKey(this.#log, level, index)]);
     return record && tileHashes(record);
   }
 
-  /** What stands in a tile of level 0: up to 256 entries from `256 * index` on. */
+  /** The entries of a level-0 tile: up to 256, starting at `256 * index`. */
   async entries(index: number): Promise<readonly LoggedEntry[]> {
     const found: LoggedEntry[] = [];
-    // One batch may fill the tile, or each has one entry: more are read while it is not full.
+    // A batch holds anything from one entry to a whole tile, so read until the tile is full.
     for (let limit = 1; found.length < FORMAT.tileWidth; limit *= 2) {
       const place = index * FORMAT.tileWidth + found.length;
       const batches = await this.#store.select(batchesFrom(this.#log, place, limit));
@@ -53,7 +53,7 @@ export class LogReader {
     return found;
   }
 
-  /** Where a certificate stands in the log. */
+  /** A certificate's index in the log. */
   async place(serial: string): Promise<number | undefined> {
     const [record] = await this.#store.load([placeKey(this.#log, serial)]);
     return record && placeOf(record);

@@ -1,6 +1,6 @@
-// A store in memory, for tests: the same contract as the databases, kept on a `MemoryDisk` that
-// outlives the store as a file would.
-// Invariant: nothing handed in or out is shared with what is kept.
+// An in-memory store for tests, with the same contract as the databases. Its data is kept on a
+// `MemoryDisk`, which outlives the store as a file would.
+// Invariant: arguments and results never share memory with the stored data.
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { meets, type Selection } from '../../core/crdt/columns.ts';
@@ -18,7 +18,7 @@ import {
   type StoreStats,
 } from './store.ts';
 
-/** What survives a reopening. */
+/** The state that survives reopening the store. */
 export interface MemoryDisk {
   readonly rows: Map<string, StoredEntry>;
   readonly meta: Map<string, string>;
@@ -118,7 +118,7 @@ export class MemoryStore implements Store {
     await nextTurn();
   }
 
-  /** Takes effect at once, and is answered a turn later, as a database would. */
+  /** Takes effect immediately but resolves a tick later, as a database would. */
   async #answer<T>(effect: () => T): Promise<T> {
     if (this.#refusal !== undefined) throw this.#refusal;
     const answer = effect();
@@ -162,7 +162,7 @@ function copyOf({ text, record: { kind, id, dot } }: StoredEntry): Record {
   return recordOf(kind, id, dot.origin, dot.seq, text);
 }
 
-/** No text that can be stored holds a NUL, so two keys never share one map key. */
+/** Storable text never contains a NUL, so two record keys never map to the same string. */
 function rowKey({ kind, id }: RecordKey): string {
   return `${kind}\0${id}`;
 }
@@ -175,7 +175,7 @@ function bySeq(a: Record, b: Record): number {
   return a.dot.seq - b.dot.seq || compareBytes(a.kind, b.kind) || byId(a, b);
 }
 
-/** UTF-8 order, which differs from that of code units beyond U+FFFF. */
+/** UTF-8 order, which differs from UTF-16 code unit order above U+FFFF. */
 function compareBytes(a: string, b: string): number {
   return Buffer.compare(Buffer.from(a), Buffer.from(b));
 }

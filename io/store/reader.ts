@@ -1,14 +1,14 @@
-// What operators ask of a node's database: over a connection of its own, so that a search that takes
-// a second keeps no certificate waiting. It is opened when somebody asks, and closed after a while.
-// Invariant: nothing is written; what was acknowledged before a question is in its answer.
-// Never here: SQL, which database it is.
+// Runs operators' queries on a separate database connection, so that a slow search does not delay
+// issuance. The connection is opened on demand and closed when idle.
+// Invariant: read-only; a query sees every write that was acknowledged before it.
+// Never here: SQL, or anything specific to one database.
 
 import type { Cell } from './row.ts';
 import { StoreError } from './store.ts';
 
 export type Rows = readonly (readonly Cell[])[];
 
-/** A connection that only reads. `?` in the SQL stands for the next value. */
+/** A read-only connection. `?` in the SQL is a positional placeholder. */
 export interface Connection {
   ask(sql: string, values: readonly Cell[]): Promise<Rows>;
   close(): Promise<void>;
@@ -19,11 +19,11 @@ export interface Reader {
   close(): Promise<void>;
 }
 
-/** Several tabs and scripts may ask at once; more are told to come again. */
+/** Several tabs and scripts may query at once; beyond this, callers are told to retry. */
 const MAX_WAITING = 32;
 const IDLE_MS = 60_000;
 
-/** Asks one question after the other. Rejects with a `StoreError`. */
+/** Runs queries one at a time. Rejects with a `StoreError`. */
 export class ReaderOnDemand implements Reader {
   readonly #open: () => Promise<Connection>;
   readonly #idleMs: number;
@@ -63,7 +63,7 @@ export class ReaderOnDemand implements Reader {
     try {
       return await (await this.#connection).ask(sql, values);
     } catch (error) {
-      // It may be the connection that is of no more use; the next question finds out.
+      // The connection may be broken, so the next query opens a new one.
       await this.#drop();
       throw error;
     }

@@ -1,5 +1,5 @@
 // Turns a record into a row. This needs the schema and so the whole core: keep it out of workers.
-// Invariant: every adapter can store a row that was made here; recordOf(rowOf(r)) equals r.
+// Invariant: every adapter can store a row that was built here; recordOf(rowOf(r)) equals r.
 
 import { takeFieldsText } from '../../core/crdt/canonical.ts';
 import type { Record } from '../../core/crdt/record.ts';
@@ -16,10 +16,10 @@ import {
   requireText,
 } from './row.ts';
 
-// JSON writes a control character as six bytes, and nothing as more.
+// In the worst case, a control character, JSON expands one byte to six.
 assert(6 * SCHEMA.maxFieldsSize <= MAX_FIELDS_BYTES, 'what the core lets in can be stored');
 
-/** The row of a record. Throws `refused` when no database could hold it under its key. */
+/** Converts a record to a row. Throws `refused` if its key could not be stored. */
 export function rowOf(record: Record): Row {
   const { kind, id, dot, fields } = record;
   requireKey(record);
@@ -42,8 +42,8 @@ export function rowOf(record: Record): Row {
 }
 
 /**
- * A column only serves selecting. Text that a database cannot hold is left out of the column, not
- * refused: a peer may send any field, and must not be able to stop this node with one.
+ * Columns are used only for selecting. Unstorable text is left out of the column instead of being
+ * rejected: a peer may send any field value, and must not be able to stop this node with one.
  */
 function columnText(text: string | undefined): string | null {
   return text === undefined || !isStorable(text) ? null : text;

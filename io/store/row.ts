@@ -24,10 +24,10 @@ export type Row = readonly [
 
 export const ROW_CELLS = 9;
 
-/** What is read of a row: the arguments of `recordOf`. */
+/** The columns that are read back: the arguments of `recordOf`. */
 export type FoundRow = [kind: string, id: string, origin: string, seq: number, fields: string];
 
-/** Most bytes (UTF-8) of what databases index: MariaDB keys end at 3072 bytes. */
+/** Maximum UTF-8 sizes of indexed values. MariaDB limits a key to 3072 bytes. */
 export const KEY_LIMITS = {
   kindBytes: 64,
   idBytes: 512,
@@ -36,15 +36,15 @@ export const KEY_LIMITS = {
 } as const;
 
 /**
- * Most bytes (UTF-8) of a record's fields as JSON: more than any record can have that the core lets
- * in. The row repeats some of them in its columns, and MariaDB takes 16 MiB at once.
+ * Maximum UTF-8 size of a record's fields as JSON, larger than any record that the core accepts.
+ * The row repeats some fields in its columns, and MariaDB accepts 16 MiB per packet.
  */
 export const MAX_FIELDS_BYTES = 6_291_456;
 
-/** Most records a page may ask for. */
+/** The maximum page size, in records. */
 export const MAX_PAGE_RECORDS = 10_000;
 
-// NUL cannot be stored as text by PostgreSQL, a lone surrogate has no UTF-8.
+// PostgreSQL cannot store NUL in text, and a lone surrogate has no UTF-8 encoding.
 const UNSTORABLE = /[\0\ud800-\udfff]/u;
 
 /** The columns of table `search_terms`. */
@@ -52,13 +52,13 @@ export type TermRow = readonly [term: string, atMs: number, id: string];
 
 export const TERM_CELLS = 3;
 
-/** What a record is to be found by. As with columns, text that cannot be stored is left out. */
+/** A record's search terms. As with columns, unstorable text is left out. */
 export function termRowsOf(record: Record): readonly TermRow[] {
   const terms = searchTermsOf(record).filter(({ term }) => !UNSTORABLE.test(term));
   return terms.map(({ term, atMs }) => [term, atMs, record.id]);
 }
 
-/** What a batch of records changes in table `search_terms`. */
+/** The changes that a batch of records makes to table `search_terms`. */
 export interface TermChanges {
   /** The terms of each record's last version in the batch. */
   readonly terms: readonly TermRow[];
@@ -92,7 +92,7 @@ function storedTerms(row: FoundRow): readonly TermRow[] {
   }
 }
 
-/** The record a row was made from. */
+/** Converts a row back to a record. */
 export function recordOf(
   kind: string,
   id: string,
@@ -109,7 +109,7 @@ export function requireKey({ kind, id }: RecordKey): void {
   requireText('id', id, KEY_LIMITS.idBytes);
 }
 
-/** Throws `refused` unless the small facts can be stored. */
+/** Throws `refused` unless the metadata can be stored. */
 export function requireMeta(meta: ReadonlyMap<string, string | null>): void {
   for (const [name, value] of meta) {
     requireText('meta key', name, KEY_LIMITS.metaBytes);
@@ -119,13 +119,13 @@ export function requireMeta(meta: ReadonlyMap<string, string | null>): void {
   }
 }
 
-/** Throws `refused` unless a page of that many records may be asked for. */
+/** Throws `refused` unless `limit` is a valid page size. */
 export function requireLimit(limit: number): void {
   if (Number.isSafeInteger(limit) && limit >= 1 && limit <= MAX_PAGE_RECORDS) return;
   refuse(`a page of ${limit} records; 1 to ${MAX_PAGE_RECORDS} are allowed`);
 }
 
-/** False when no row can have such a text, so a read need not ask (and may not: see UNSTORABLE). */
+/** False if no row can contain this text. Reads must then skip the query (see UNSTORABLE). */
 export function isStorable(text: string): boolean {
   return !UNSTORABLE.test(text);
 }

@@ -1,7 +1,7 @@
-// The port to a node's own database: what the driver asks of it and nothing more. One adapter per
-// database, all held to testing/store.contract.ts.
-// Invariant: requests take effect in the order they were made, so a read sees every commit asked
-// for before it. Never here: SQL, and what any kind of record means.
+// The driver's interface to a node's database. There is one adapter per database, and all are
+// tested against testing/store.contract.ts.
+// Invariant: requests take effect in order, so a read sees every commit requested before it.
+// Never here: SQL, or the meaning of any record kind.
 
 import type { EffectOf } from '../../core/contract/effect.ts';
 import { LIMITS } from '../../core/contract/limits.ts';
@@ -13,25 +13,25 @@ import { OperatorError } from '../operator-error.ts';
 
 /** Changes that become durable together. Applied in this order: records, forget, meta. */
 export interface Batch {
-  /** Upserts; the last of one key wins. */
+  /** Upserts. If a key appears more than once, the last one wins. */
   readonly records: readonly Record[];
-  /** Rows removed for good: expired, or deleted behind a tombstone. Absent ones do no harm. */
+  /** Rows to delete permanently: expired, or covered by a tombstone. Missing rows are ignored. */
   readonly forget: readonly RecordKey[];
-  /** Small facts: version vector entries, incarnation, CRL numbers. Null removes one. */
+  /** Metadata: version vector entries, incarnation, CRL numbers. Null deletes the entry. */
   readonly meta: ReadonlyMap<string, string | null>;
 }
 
-/** What the core asks for at once. */
+/** The reads in one `load` effect. */
 export type Query = Pick<EffectOf<'load'>, 'keys' | 'selections' | 'ranges'>;
 
 /**
- * Most requests that may wait for a database: more than the core lets wait, with its exchanges. So a
- * flood of requests is refused one by one, and does not look like a database that has failed.
+ * The maximum number of queued requests. It exceeds what the core can queue, including gossip, so
+ * that under overload the core rejects individual requests and the database does not appear failed.
  */
 export const MAX_WAITING = 16_384;
 assert(MAX_WAITING > 1.5 * LIMITS.parkedInputs, 'what the core lets wait can wait here');
 
-/** What the store has done since it was opened. */
+/** Totals since the store was opened. */
 export interface StoreStats {
   readonly commits: number;
   /** Records written by those commits. */
@@ -53,37 +53,34 @@ export interface SqliteInfo {
 
 /**
  * Every method rejects with a `StoreError`. Ids, kinds and origins compare as UTF-8 bytes.
- * What is handed in is copied before the call returns; what is handed out belongs to the caller.
+ * Arguments are copied before the call returns, and results belong to the caller.
  */
 export interface Store {
   /** Set by the SQLite adapter only. */
   readonly sqlite?: SqliteInfo;
   /**
-   * All of it, durable when the promise settles, or none. After a rejection the store's state is
-   * unknown until it is reopened: it refuses everything but `close`.
+   * Atomic, and durable once the promise resolves. After a rejection the store's state is unknown,
+   * and it rejects everything except `close` until it is reopened.
    */
   commit(batch: Batch): Promise<void>;
   /** The records of these keys, in the order asked. */
   load(keys: readonly RecordKey[]): Promise<(Record | undefined)[]>;
   /** Whole records, ordered by id, at most `selection.limit` of them. */
   select(selection: Selection): Promise<Record[]>;
-  /** Records of one origin beyond `seq`, by seq, then key: what a peer has not seen of it. */
+  /** One origin's records after `seq`, ordered by seq and then key: those a peer is missing. */
   after(origin: string, seq: number, limit: number): Promise<Record[]>;
-  /**
-   * All of a load at one instant, and as one request: however much one asks for, it is one that
-   * waits.
-   */
+  /** Runs all of a query's reads on one snapshot. It takes one queue slot, whatever its size. */
   read(query: Query): Promise<Loaded>;
-  /** All the small facts. */
+  /** All metadata. */
   meta(): Promise<Map<string, string>>;
-  /** Settles when the database answers; rejects with the reason why it cannot be used. */
+  /** Resolves if the database responds; otherwise rejects with the reason. */
   check(): Promise<void>;
   stats(): StoreStats;
-  /** Finishes what was asked before, then releases the database. Safe to call again. */
+  /** Finishes pending requests, then releases the database. Idempotent. */
   close(): Promise<void>;
 }
 
-/** Why a store refuses. The text says what an operator can do about it. */
+/** The reasons for a store error, each with a message that tells the operator what to do. */
 export const STORE_FAULTS = {
   closed: 'the database is closed',
   stopped: 'an earlier commit failed, so the state is unknown until the database is reopened',

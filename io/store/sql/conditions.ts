@@ -1,7 +1,7 @@
-// A selection as conditions on columns, from which each database makes its own SQL.
-// Invariant: which columns and operators appear depends on the shape of the selection only, and
-// words are of a closed set; so the number of distinct statements is bounded. Never here: values
-// inside SQL other than those words.
+// Translates a selection into column conditions, from which each adapter builds its own SQL.
+// Invariant: the columns and operators depend only on the selection's shape, and literals come from
+// a closed set, so the number of distinct statements is bounded. No other value is ever inlined in
+// SQL.
 
 import type { Selection } from '../../../core/crdt/columns.ts';
 import { INDEXED_STATES } from './tables.ts';

@@ -1,6 +1,6 @@
-// Opening a MariaDB database: connected as the URL says, checked to keep what it acknowledges,
-// locked against a second process, brought to the newest schema.
-// Invariant: the lock belongs to the connection that writes, so what has lost the lock cannot
+// Opens a MariaDB database: connects as the URL specifies, checks that commits are durable, locks
+// out other processes and migrates to the latest schema.
+// Invariant: the writer connection holds the lock, so a process that has lost the lock cannot
 // write.
 
 import { createHash } from 'node:crypto';
@@ -34,12 +34,12 @@ import {
 } from './session.ts';
 
 const KEEP_ALIVE_MS = 10_000;
-/** A statement carries some MiB, and one record may have as many. */
+/** A statement can be several MiB, and so can a single record. */
 const MIN_PACKET_BYTES = 16_777_216;
 const OLDEST_VERSION = [10, 5] as const;
 const NO_TLS = /ssl not enabled|does not support SSL/i;
 
-// Codes of the server, and of the connector (its error-code list).
+// Error codes of the server and of the connector (see its error-code list).
 const REMEDIES: { readonly [code: string]: string } = {
   ER_ACCESS_DENIED_ERROR: 'check the user and password in [database] url',
   ER_ACCESS_DENIED_NO_PASSWORD_ERROR: 'check the user and password in [database] url',
@@ -58,10 +58,10 @@ const REMEDIES: { readonly [code: string]: string } = {
   ER_CONNECTION_TIMEOUT: 'check for a firewall between this host and the server',
 };
 
-/** A connection, and the socket below it. */
+/** A connection and its underlying socket. */
 export interface Link {
   readonly connection: Connection;
-  /** Cuts it at once. The connector's own `destroy` may end the process with a rejection. */
+  /** Destroys the socket. The connector's `destroy` can crash the process with a rejection. */
   cut(): void;
 }
 
@@ -84,7 +84,7 @@ export async function connectMariadb(
   return link;
 }
 
-/** Takes the lock and brings the schema up to date; ends the connection when that fails. */
+/** Takes the lock and migrates the schema. Closes the connection on failure. */
 export async function prepareMariadb(
   { connection, cut }: Link,
   server: DatabaseServer,
@@ -104,8 +104,8 @@ export async function prepareMariadb(
 }
 
 /**
- * Brings the schema to the newest version, step by step: here each step is a transaction of its
- * own, so after a crash a migration begins again, and its steps bear that.
+ * Migrates the schema to the latest version. In MariaDB each step is its own transaction, so a
+ * migration starts over after a crash and its steps must be idempotent.
  */
 export async function migrateMariadb(
   connection: Connection,
@@ -176,10 +176,10 @@ async function linkWith(server: DatabaseServer, tls: TlsSettings | undefined): P
       stream: (take) => {
         socket = isSocket(host) ? connect(host) : connect(port, host);
         socket.setNoDelay(true);
-        // TypeScript knows a stream only; the connector wants a socket that still connects.
+        // The types say only "stream", but the connector needs a socket that is still connecting.
         take(undefined, socket);
       },
-      // For the name in the certificate; the socket above is what is used.
+      // Used only to verify the certificate's name; the connection uses the socket above.
       host,
       port,
       user: user ?? userInfo().username,
@@ -195,7 +195,7 @@ async function linkWith(server: DatabaseServer, tls: TlsSettings | undefined): P
       checkNumberRange: true,
       permitLocalInfile: false,
       multipleStatements: false,
-      // Statements of several MiB in an error would bury what happened.
+      // Several MiB of parameters in an error message would bury the cause.
       logParam: false,
     });
     return { connection, cut };
@@ -239,8 +239,8 @@ async function setUp(
 }
 
 /**
- * A lock of the session: the server drops it when the connection is gone. One that this process had
- * and cut is ended at once.
+ * Takes a session lock, which the server releases when the connection closes. If the holder is a
+ * connection that this process dropped earlier, it is killed immediately.
  */
 async function lock(connection: Connection, server: DatabaseServer, busyMs: number): Promise<void> {
   const [[isFolded]] = await connection.query('SELECT @@lower_case_table_names');
@@ -248,7 +248,7 @@ async function lock(connection: Connection, server: DatabaseServer, busyMs: numb
   const [[former]] = await connection.query('SELECT IS_USED_LOCK(?)', [name]);
   if (wasCutHere(`${labelOf(server)} ${former}`)) {
     await connection.query('KILL ?', [former]).catch((error: SqlError) => {
-      // The server has noticed by itself, just now.
+      // The server has just closed that connection itself.
       if (error.code !== 'ER_NO_SUCH_THREAD') throw error;
     });
   }
@@ -262,15 +262,15 @@ async function lock(connection: Connection, server: DatabaseServer, busyMs: numb
 }
 
 /**
- * Names of locks are the server's, not the database's, and end at 64 characters. Where the server
- * takes "Akamu" and "akamu" for one database, so does the lock.
+ * Lock names are server-wide and limited to 64 characters. If the server treats database names as
+ * case-insensitive, so does the lock.
  */
 export function lockName(database: string, isFolded: boolean): string {
   const hash = createHash('sha256').update(isFolded ? database.toLowerCase() : database);
   return `akamu-${hash.digest('hex').slice(0, 40)}`;
 }
 
-/** 0 for a database that has nothing of ours. Throws `foreign` when our names are taken. */
+/** Returns 0 if there is no Akamu schema. Throws `foreign` if our table names are taken. */
 async function versionOf(connection: Connection, server: DatabaseServer): Promise<number> {
   const rows: [string, string][] = await connection.query(
     `SELECT table_name, table_comment FROM information_schema.tables

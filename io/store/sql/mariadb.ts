@@ -1,6 +1,6 @@
-// A store in MariaDB: statements over one connection. The statements of a commit travel together;
-// COMMIT is sent only when all of them have succeeded.
-// Invariant: texts compare bytewise (utf8mb4_nopad_bin).
+// The MariaDB store: SQL statements over one connection. A commit's statements are pipelined, and
+// COMMIT is sent only once all of them have succeeded.
+// Invariant: text compares bytewise (utf8mb4_nopad_bin).
 
 import type { Connection } from 'mariadb';
 import type { Selection } from '../../../core/crdt/columns.ts';
@@ -167,7 +167,7 @@ function tuples(count: number, size: number): string {
   return `${tuple},`.repeat(count).slice(0, -1);
 }
 
-/** Ids by kind, in parts: a range of one index each. */
+/** Groups ids by kind and splits them into chunks, so that each is one index range scan. */
 function byKind(keys: readonly RecordKey[]): (readonly [kind: string, ids: string[]])[] {
   const kinds = new Map<string, Set<string>>();
   for (const { kind, id } of keys) kinds.set(kind, (kinds.get(kind) ?? new Set()).add(id));
@@ -176,7 +176,7 @@ function byKind(keys: readonly RecordKey[]): (readonly [kind: string, ids: strin
   });
 }
 
-/** The index is named, so that no plan depends on statistics; without one the primary key serves. */
+/** Forces an index so that no plan depends on statistics. The default is the primary key. */
 function hintFor({ owner, state, expiresBeforeMs }: Selection): string {
   if (owner !== undefined) return 'FORCE INDEX (records_by_owner)';
   if (isIndexedState(state)) return 'FORCE INDEX (records_by_state)';

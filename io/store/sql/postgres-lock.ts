@@ -1,6 +1,6 @@
-// The lock that keeps a PostgreSQL database for one process: an advisory one, for each schema.
-// Invariant: it belongs to the connection that writes, so what has lost the lock cannot write. Only
-// a connection that this very process had, and cut, is ended for its sake.
+// The advisory lock that reserves a PostgreSQL schema for one process.
+// Invariant: the writer connection holds it, so a process that has lost the lock cannot write. The
+// holder is terminated only if it is a connection that this same process dropped earlier.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type pg from 'pg';
@@ -8,11 +8,11 @@ import { type DatabaseServer, labelOf } from '../../config/setting/database-url.
 import { lockedBy } from './remedies.ts';
 import { rememberCut, wasCutHere } from './session.ts';
 
-/** "AKAM", and beside it the schema: one lock for each schema of each database. */
+/** "AKAM". The lock's second key is the schema, so each schema of a database has its own lock. */
 const LOCK_CLASS = 0x414b414d;
 const LOCK_POLL_MS = 50;
 
-/** A lock of the session: the server drops it when the connection is gone. */
+/** Takes a session lock, which the server releases when the connection closes. */
 export async function lockPostgres(
   client: pg.Client,
   server: DatabaseServer,
@@ -38,12 +38,12 @@ export async function lockPostgres(
 
 interface Holder {
   readonly pid: number;
-  /** Names this connection among all that the server ever had. */
+  /** Identifies this connection uniquely among all that the server has ever had. */
   readonly owner: string;
   readonly name: string;
 }
 
-/** Who has the lock of this schema of this database. */
+/** The connection that holds the lock on this schema. */
 async function holderOf(client: pg.Client): Promise<Holder | undefined> {
   const { rows } = await client.query(
     `SELECT pid, pid || ' since ' || backend_start AS owner,

@@ -1,6 +1,6 @@
-// Opening a PostgreSQL database: connected as the URL says, checked to keep what it acknowledges,
-// kept to one schema, which is brought to the newest version. Never here: records, the lock
-// (postgres-lock.ts).
+// Opens a PostgreSQL database: connects as the URL specifies, checks that commits are durable, pins
+// the session to one schema and migrates it to the latest version.
+// Never here: records, the lock (postgres-lock.ts).
 
 import { userInfo } from 'node:os';
 import pg from 'pg';
@@ -26,7 +26,7 @@ const KEEP_ALIVE_MS = 10_000;
 const OLDEST_VERSION = 120_000;
 const HAS_IDLE_TIMEOUT = 140_000;
 const NO_TLS = 'The server does not support SSL connections';
-/** As libpq, which has no bound: the server is one that the operator named. */
+/** Generous, because libpq has no limit at all and the operator chose the server. */
 const MAX_SCRAM_ITERATIONS = 10_000_000;
 
 // SQLSTATE, PostgreSQL's appendix A.
@@ -44,7 +44,7 @@ const REMEDIES: { readonly [code: string]: string } = {
   '55P03': 'another transaction holds a lock that Akamu needs: end that transaction',
 };
 
-/** Errors after which the connection is gone, or not to be trusted. */
+/** Errors after which the connection is closed or unusable. */
 const IS_LOST = /^(?:08|57P0|ECONN|EPIPE|ETIMEDOUT|ENOTCONN)/;
 const IS_BROKEN = /^Connection terminated|^Client (?:has encountered|was closed)/i;
 
@@ -55,7 +55,7 @@ export async function connectPostgres(
   onLost: OnLost,
 ): Promise<pg.Client> {
   const client = await connected(server);
-  // What the server says before it ends the connection comes first, and is the better reason.
+  // The server's error arrives before the connection ends, and is the more useful reason.
   client.on('error', (error) => onLost(explainPostgres(server, error, true)));
   client.on('end', () => onLost(explainPostgres(server, new Error('connection lost'), true)));
   try {
@@ -67,7 +67,7 @@ export async function connectPostgres(
   return client;
 }
 
-/** Takes the lock and brings the schema up to date; ends the connection when that fails. */
+/** Takes the lock and migrates the schema. Closes the connection on failure. */
 export async function preparePostgres(
   client: pg.Client,
   server: DatabaseServer,
@@ -134,7 +134,7 @@ export function explainPostgres(
   return explain(server, failure, REMEDIES);
 }
 
-/** A client over TLS or not, as the mode says. `prefer` is content with what the server lets in. */
+/** Connects with or without TLS, according to the mode. `prefer` takes what the server allows. */
 async function connected(server: DatabaseServer): Promise<pg.Client> {
   const tls = tlsOptions(server);
   try {
@@ -214,7 +214,7 @@ async function setUp(
     throw unfit(server, 'the user has no schema', "create one, or correct the user's search_path");
   }
   await stayInSchema(client);
-  // Synchronous replication that goes further than `on` is left as it is.
+  // A synchronous replication setting that is stricter than `on` is left unchanged.
   const isDurable = synced === 'on' || synced === 'remote_apply';
   await client.query(`
     SET synchronous_commit = ${isDurable ? synced : 'on'};
@@ -228,8 +228,8 @@ async function setUp(
 }
 
 /**
- * A schema that is made later and stands earlier in the search path, as "$user" does, would hide the
- * tables: whoever has tables of ours in the path stays with the first of them.
+ * Pins the session to the first schema in the search path that has our tables. Otherwise a schema
+ * created later but listed earlier, such as "$user", would hide them.
  */
 async function stayInSchema(client: pg.Client): Promise<void> {
   await client.query(
@@ -242,7 +242,7 @@ async function stayInSchema(client: pg.Client): Promise<void> {
   );
 }
 
-/** 0 for a database that has nothing of ours. Throws `foreign` when our names are taken. */
+/** Returns 0 if there is no Akamu schema. Throws `foreign` if our table names are taken. */
 async function versionOf(client: pg.Client, server: DatabaseServer): Promise<number> {
   const { rows } = await client.query(
     `SELECT relname AS name, obj_description(c.oid, 'pg_class') AS mark

@@ -1,6 +1,6 @@
-// A store in PostgreSQL: statements over one connection. A commit is one statement, so one round
-// trip makes it durable, and there is no half of it to clean up.
-// Invariant: texts compare bytewise (COLLATE "C").
+// The PostgreSQL store: SQL statements over one connection. A commit is a single statement, so it
+// is durable after one round trip and never leaves a partial transaction to clean up.
+// Invariant: text compares bytewise (COLLATE "C").
 
 import type pg from 'pg';
 import type { Selection } from '../../../core/crdt/columns.ts';
@@ -137,7 +137,7 @@ class PostgresSession implements Session {
     streamOf(this.#client)?.destroy();
   }
 
-  /** All parts as one statement: they see one state, and no row is touched by two of them. */
+  /** Runs all parts as one statement. They share a snapshot, and no two touch the same row. */
   async #write({ rows, terms, stale, forget, put, drop }: Changes): Promise<void> {
     const parts: string[] = [];
     const parameters: unknown[] = [];
@@ -178,7 +178,7 @@ class PostgresSession implements Session {
   }
 }
 
-/** Names of prepared statements: as many as there are shapes of selections and commits. */
+/** Prepared statement names, one per shape of selection or commit. */
 const names = new Map<string, string>();
 
 function statementName(text: string): string {
@@ -211,12 +211,12 @@ function sqlOf({ column, operator, value, isWord }: Condition, parameters: unkno
   parameters.push(value);
   const sql = `${column} ${operator} $${parameters.length}`;
   if (column !== 'owner' && column !== 'name') return [sql];
-  // What the index holds; the whole text then decides.
+  // Match the indexed prefix first, then the full text.
   const beginning = `left($${parameters.length}, ${INDEXED_CHARACTERS})`;
   return [`left(${column}, ${INDEXED_CHARACTERS}) = ${beginning}`, sql];
 }
 
-/** pg has no call that ends a connection at once. */
+/** The underlying socket, because pg has no call that drops a connection immediately. */
 function streamOf(client: pg.Client): { destroy(): void } | undefined {
   return (client as unknown as { connection?: { stream?: { destroy(): void } } }).connection
     ?.stream;

@@ -1,5 +1,5 @@
-// What an operator can do about an error of a database server or of the way to it.
-// Invariant: the texts name the server without its password.
+// Adds remedies for the operator to database server and network errors.
+// Invariant: messages name the server but never its password.
 
 import { isIP } from 'node:net';
 import { ownValue } from '../../../core/lib/json.ts';
@@ -37,8 +37,8 @@ const REMEDIES: { readonly [code: string]: string } = {
 };
 
 /**
- * Nobody answers there, or not yet: a server that starts later than this host, or has no connection
- * left. SQLSTATE of PostgreSQL, codes of MariaDB, and those of sockets.
+ * Errors that mean the server is unreachable, perhaps temporarily: it is still starting, or is out
+ * of connections. Matches PostgreSQL SQLSTATEs, MariaDB codes and socket errors.
  */
 const IS_AWAY =
   /^(?:08|57P03|53300|ER_CON_COUNT_ERROR|ER_(?:SOCKET|CONNECTION)_TIMEOUT|ECONN|EPIPE|ETIMEDOUT|EHOST|ENET|ENOENT|ENOTFOUND|EAI_AGAIN)/;
@@ -62,7 +62,7 @@ export function explain(
   return isLost ? new ConnectionLost(detail) : new StoreError('failed', detail);
 }
 
-/** A request that cannot be met as the server is set up. */
+/** The error for a server whose configuration is unsuitable. */
 export function unfit(server: DatabaseServer, why: string, remedy: string): StoreError {
   return new StoreError('failed', `${labelOf(server)}: ${why}; ${remedy}`);
 }
@@ -97,7 +97,7 @@ export function foreignTables(server: DatabaseServer, names: readonly string[]):
   return new StoreError('foreign', detail);
 }
 
-/** What Node's TLS is told for a mode; undefined for none. Throws a StoreError for a file of no use. */
+/** Node's TLS options for the mode; undefined without TLS. Throws StoreError for a bad file. */
 export function tlsOptions(server: DatabaseServer): TlsSettings | undefined {
   try {
     return tlsSettings(server);
@@ -116,12 +116,12 @@ export function tlsOptions(server: DatabaseServer): TlsSettings | undefined {
 function tlsSettings(server: DatabaseServer): TlsSettings | undefined {
   const { tlsMode, caFile, certFile, keyFile, host } = server;
   if (tlsMode === 'disable' || isSocket(host)) return undefined;
-  // As libpq has it: a CA that is named is checked against.
+  // As in libpq, naming a CA file turns on verification.
   const isVerified = tlsMode === 'verify-ca' || tlsMode === 'verify-full' || caFile !== undefined;
   const isNameChecked = tlsMode === 'verify-full';
   return {
     rejectUnauthorized: isVerified,
-    // Without it Node would compare an address with the certificate of "localhost".
+    // Without this, Node would verify the certificate of an IP address against "localhost".
     host,
     ...(isIP(host) === 0 && { servername: host }),
     ...(isNameChecked ? {} : { checkServerIdentity: () => undefined }),

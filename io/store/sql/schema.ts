@@ -1,8 +1,7 @@
-// The tables of a node's database, as a list of migrations: what brought each version about, in
-// the words of each database.
-// Invariant: a migration that was released is never edited; a change is a new one at the end.
-// Steps for MariaDB, where each is a transaction of its own, can be run again after a crash.
-// Never here: connections, the tables themselves (tables.ts).
+// The database schema, as a list of migrations with SQL for each dialect.
+// Invariant: a released migration is never edited; changes are appended as new migrations.
+// MariaDB runs each step in its own transaction, so its steps must be safe to rerun after a crash.
+// Never here: connections, the table definitions (tables.ts).
 
 import { searchTerms } from './search-terms.ts';
 import { MARIADB_TABLES, POSTGRES_TABLES, SQLITE_TABLES } from './tables.ts';
@@ -68,7 +67,7 @@ export const MIGRATIONS: readonly Migration[] = [
   },
 ];
 
-/** Everything that is made in a database. Another program's tables of these names are refused. */
+/** Every relation that Akamu creates. Another program's tables with these names are rejected. */
 export const RELATION_NAMES: readonly string[] = [
   'migrations',
   'records',
@@ -77,5 +76,5 @@ export const RELATION_NAMES: readonly string[] = [
   ...VIEW_NAMES,
 ];
 
-/** What table `migrations` is marked with, so that no other program's is taken for ours. */
+/** Marks table `migrations` as ours, to distinguish it from another program's. */
 export const SCHEMA_MARK = 'schema of akamu';

@@ -1,13 +1,13 @@
-// The table in which operators find records by what is no column of theirs (core/object/search-terms.ts
-// says what that is), and the statements that fill it from records written before there was one.
-// Invariant: keys fit every database; what is there already may be filled in again.
-// Never here: which term is looked for (server/records).
+// The index table for operators' searches on values that are not columns (defined in
+// core/object/search-terms.ts), and the statements that backfill it from existing records.
+// Invariant: its keys fit every database, and the backfill is idempotent.
+// Never here: choosing the term to search for (server/records).
 
 import { MAX_TERM_LENGTH, TERMS } from '../../../core/object/search-terms.ts';
 import { KEY_LIMITS } from '../row.ts';
 import type { Dialect } from './views.ts';
 
-/** The names of a certificate that are filled in, as many as an order may have. */
+/** How many names per certificate are backfilled: the most that an order may have. */
 const MAX_NAMES = 100;
 
 const TABLES: { readonly [D in Dialect]: string } = {
@@ -31,22 +31,22 @@ const TABLES: { readonly [D in Dialect]: string } = {
   ) ENGINE = InnoDB ROW_FORMAT = DYNAMIC CHARACTER SET utf8mb4 COLLATE utf8mb4_nopad_bin`,
 };
 
-/** How a dialect reads the fields, and the beginning and the end of what adds rows. */
+/** A dialect's SQL fragments for reading fields and inserting rows. */
 interface Words {
   readonly insert: string;
   readonly ignore: string;
   text(path: string): string;
   number(path: string): string;
-  /** Rows of a name each, of certificates. */
+  /** One row per name of a certificate. */
   readonly names: { readonly value: string; readonly from: string };
-  /** Rows of a contact each, of accounts. */
+  /** One row per contact of an account. */
   readonly contacts: { readonly value: string; readonly from: string };
 }
 
 const NUMBERS = `(WITH RECURSIVE count (i) AS
     (SELECT 1 UNION ALL SELECT i + 1 FROM count WHERE i < ${MAX_NAMES}) SELECT i FROM count) n`;
 
-/** A time. Peers can have sent anything else, which must not keep a node from starting. */
+/** Matches a timestamp. A peer may have sent any other value, which must not prevent startup. */
 const DIGITS = '^[0-9]{1,16}$';
 
 const WORDS: { readonly [D in Dialect]: Words } = {
@@ -99,12 +99,12 @@ const WORDS: { readonly [D in Dialect]: Words } = {
   },
 };
 
-/** Longer than failures are counted. */
+/** Longer than the window in which failures are counted. */
 const FAILURES_KEPT_MS = 90 * 86_400_000;
 
 /**
- * What goes when failures are written: older ones of the same terms. Clients can fail as often as they
- * like, and their records, unlike these rows, are removed after days.
+ * The old rows to delete when new failures are written under the same terms. Clients can fail any
+ * number of times, and unlike the records themselves, these rows do not expire after a few days.
  */
 export function outdatedBy(
   terms: readonly (string | number | null)[],
@@ -116,7 +116,7 @@ export function outdatedBy(
   return { terms: [...new Set(failed)], beforeMs: nowMs - FAILURES_KEPT_MS };
 }
 
-/** The table, with the terms of what is there. */
+/** Creates the table and backfills it from existing records. */
 export function searchTerms(dialect: Dialect): readonly string[] {
   const { insert, ignore, text, number, names, contacts } = WORDS[dialect];
   const createdMs = number('made.value.createdMs');
@@ -138,7 +138,7 @@ export function searchTerms(dialect: Dialect): readonly string[] {
   ];
   return [
     TABLES[dialect],
-    // Sorted, so that a large table is written from its beginning to its end.
+    // Sorted, so that a large table is written sequentially.
     ...rows.map(
       ([term, at, from, kind]) => `${insert} search_terms
   SELECT term, at_ms, id FROM

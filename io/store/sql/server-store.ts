@@ -1,9 +1,8 @@
-// A store on a database server: a queue of requests over one connection that writes and some that
-// only read.
-// Invariant: requests take effect in the order made. A commit starts when everything before it is
-// done, and nothing after it starts before it is durable; only reads between two commits run side
-// by side. A reader that breaks is replaced, and what it was asked is asked again. The writer is not:
-// what was under way is unknown and the lock is gone, so the store stays refused. Never here: SQL.
+// A store on a database server: a request queue over one writer connection and a pool of readers.
+// Invariant: requests take effect in order. A commit starts once all earlier requests are done, and
+// later ones wait until it is durable; only reads between two commits run concurrently.
+// A broken reader is replaced and its query retried. A broken writer fails the store permanently,
+// because the outcome of its request is unknown and the lock is lost. Never here: SQL.
 
 import type { Selection } from '../../../core/crdt/columns.ts';
 import type { Record, RecordKey } from '../../../core/crdt/record.ts';
@@ -32,18 +31,18 @@ interface Job {
   readonly run: (session: Session) => Promise<unknown>;
   readonly resolve: (answer: unknown) => void;
   readonly reject: (error: StoreError) => void;
-  /** When its connection breaks, it fails and is not asked again. */
+  /** If its connection breaks, the job fails instead of being retried. */
   readonly isLastTry?: boolean;
 }
 
-/** The server ends statements sooner; beyond this the network or the server is gone. */
+/** Longer than the server's statement timeout: after this, the network or the server is down. */
 const ANSWER_MS = 45_000;
-/** Idle connections are asked this often, so that a loss is found before a client finds it. */
+/** How often idle connections are pinged, to detect a loss before a client request does. */
 const HEARTBEAT_MS = 15_000;
-/** A reader that is silent for longer is not worth waiting for: commits wait behind it. */
+/** How long to wait for a reader to answer a ping. Kept short because commits queue behind it. */
 const SIGN_OF_LIFE_MS = 5_000;
 const GOODBYE_MS = 2_000;
-/** A server that has no connection left is asked for another one again after this long. */
+/** How long to wait before trying to open another reader when the server is out of connections. */
 const READER_RETRY_MS = 30_000;
 
 /** Opens the database. Rejects with a `StoreError` that names the remedy. */
@@ -62,7 +61,7 @@ class ServerStore implements Store {
   readonly #stats = new StoreCounters();
   readonly #queue: Job[] = [];
   readonly #running = new Map<Job, Session>();
-  /** Sessions with nothing to do; the one that writes stands first. */
+  /** Idle sessions, with the writer first. */
   readonly #idle: Session[] = [];
   readonly #sessions = new Set<Session>();
   #writer: Session | undefined;
@@ -216,7 +215,7 @@ class ServerStore implements Store {
     } catch (error) {
       if (this.#running.get(job) === session) this.#failed(job, session, error as StoreError);
     }
-    // When the connection broke, the job has found another one or has failed.
+    // If the connection broke, the job has already been reassigned or has failed.
     if (this.#running.get(job) !== session) return;
     this.#running.delete(job);
     if (session === this.#writer) this.#idle.unshift(session);
@@ -249,7 +248,7 @@ class ServerStore implements Store {
     this.#advance();
   }
 
-  /** From now on nothing is done: who comes is refused, who waits is told, all connections are cut. */
+  /** Stops the store: rejects queued and future requests and drops all connections. */
   #stop(refusal: StoreError, reason: StoreError): void {
     this.#refusal ??= refusal;
     clearInterval(this.#heartbeat);
@@ -278,7 +277,7 @@ class ServerStore implements Store {
         this.#idle.push(session);
       } else session.destroy();
     } catch {
-      // The connections there are do the work; they say so when the server is gone.
+      // The existing connections carry on, and will detect it if the server is down.
       this.#noReaderBeforeMs = performance.now() + READER_RETRY_MS;
     } finally {
       this.#opening = false;
@@ -287,8 +286,8 @@ class ServerStore implements Store {
   }
 
   /**
-   * Asks every idle connection for a sign of life, whatever the others are doing: the server ends
-   * those that are silent for long, and what does not answer is lost.
+   * Pings every idle connection, whatever the others are doing. The server closes connections that
+   * stay idle too long, and one that does not answer is considered lost.
    */
   #beat(): void {
     for (const session of this.#idle.splice(0)) {
@@ -327,13 +326,13 @@ async function goodbye(session: Session): Promise<void> {
   });
 }
 
-/** The keys as texts, and copies of those that a row can have. */
+/** Returns the keys as strings, and copies of the keys that are storable. */
 function keysOf(keys: readonly RecordKey[]): readonly [texts: string[], possible: RecordKey[]] {
   const texts = keys.map(({ kind, id }) => `${kind}\0${id}`);
   return [texts, keys.filter(({ kind, id }) => isStorable(kind + id)).map(copyOfKey)];
 }
 
-/** One after the other: a session does one thing at a time. */
+/** Runs sequentially, because a session handles one request at a time. */
 async function inTurn<T, R>(items: readonly T[], each: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = [];
   for (const item of items) results.push(await each(item));

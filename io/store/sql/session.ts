@@ -1,7 +1,6 @@
-// What a server database offers to the store above it: one connection, used for one thing at a
-// time. Each adapter has a connector that opens such connections.
-// Invariant: a method rejects with a StoreError; with ConnectionLost when the connection is of no
-// more use.
+// The interface between the server store and its adapters. A session is one connection that handles
+// one request at a time, and each adapter provides a connector that opens sessions.
+// Invariant: methods reject with a StoreError, or ConnectionLost if the connection is unusable.
 
 import type { Selection } from '../../../core/crdt/columns.ts';
 import type { RecordKey } from '../../../core/crdt/record.ts';
@@ -18,7 +17,7 @@ import {
 import { rowOf } from '../row-of.ts';
 import { type Batch, StoreError } from '../store.ts';
 
-/** A batch ready for a database: of each key only its last change, all of it storable. */
+/** A batch ready to write: only the last change to each key, and all of it storable. */
 export interface Changes {
   readonly rows: readonly Row[];
   readonly terms: readonly TermRow[];
@@ -32,21 +31,21 @@ export interface Changes {
 export interface Session {
   /** One transaction, durable when it settles. */
   commit(changes: Changes): Promise<void>;
-  /** The rows there are of these keys, in any order. */
+  /** The rows that exist for these keys, in any order. */
   load(keys: readonly RecordKey[]): Promise<FoundRow[]>;
   select(selection: Selection): Promise<FoundRow[]>;
   after(origin: string, seq: number, limit: number): Promise<FoundRow[]>;
   meta(): Promise<[key: string, value: string][]>;
-  /** Any question; `?` stands for the next value. */
+  /** Runs an arbitrary query. `?` is a positional placeholder. */
   ask(sql: string, values: readonly Cell[]): Promise<Cell[][]>;
-  /** From now on only reads, all of this moment. */
+  /** Makes the session read-only, on a snapshot taken now. */
   freeze(): Promise<void>;
-  /** The first kind of record beyond this one. */
+  /** The next record kind after this one. */
   kindAfter(kind: string): Promise<string | undefined>;
   check(): Promise<void>;
-  /** Says goodbye and gives back the lock. */
+  /** Closes the connection gracefully and releases the lock. */
   end(): Promise<void>;
-  /** Cuts the connection at once. */
+  /** Drops the connection immediately. */
   destroy(): void;
 }
 
@@ -60,42 +59,42 @@ export interface Connector {
 }
 
 export interface ServerOptions {
-  /** Connections at most: one writes, the others only read. */
+  /** The maximum number of connections: one writer, and the rest readers. */
   readonly maxConnections?: number;
   /** How long to wait for a predecessor's lock. */
   readonly busyMs?: number;
   /** How long a commit waits for a row or table that an operator has locked. */
   readonly lockWaitSecs?: number;
-  /** Refuse to begin an empty database: it was filled a moment ago, and this would hide its loss. */
+  /** Refuse to initialize an empty database: it just had data, and this would hide the loss. */
   readonly mustExist?: boolean;
 }
 
 export const DEFAULT_BUSY_MS = 5_000;
-/** A statement of a server is ended after this long, by the server itself. */
+/** The server-side statement timeout. */
 export const STATEMENT_MS = 30_000;
 export const LOCK_WAIT_SECS = 10;
 /** A step of a migration may have to build an index over everything. */
 export const MIGRATION_MS = 1_800_000;
 export const CONNECT_MS = 10_000;
-/** A connection that said nothing for so long is ended by the server, and its lock is free. */
+/** The server closes a connection that is idle for this long, which releases its lock. */
 export const SILENCE_SECS = 120;
 /** Bytes of text that go into one statement; more are split, within the transaction. */
 const STATEMENT_BYTES = 4_194_304;
 
-/** The error of a connection that broke: what was under way may or may not have happened. */
+/** The connection broke. The request in flight may or may not have taken effect. */
 export class ConnectionLost extends StoreError {
   constructor(detail: string) {
     super('failed', detail);
   }
 }
 
-/** Nobody answers there, or not yet: to try again may help. */
+/** The server is unreachable or still starting, so a retry may succeed. */
 export class ServerAway extends ConnectionLost {}
 
 /**
- * Connections of this process that held a lock and were cut. The server may not have noticed, and
- * then keeps the lock for up to `SILENCE_SECS`: its next owner here ends them. By what names a
- * connection on its server, and when it was cut.
+ * Connections that this process dropped while they held a lock: server-side id to time dropped. If
+ * the server has not noticed, it keeps the lock for up to `SILENCE_SECS`, so the next writer in
+ * this process terminates them.
  */
 const cutOwners = new Map<string, number>();
 
@@ -128,7 +127,7 @@ export function changesOf({ records, forget, meta }: Batch): Omit<Changes, 'stal
   return { rows: [...rows.values()], ...termChangesOf(records), forget: keys, put, drop };
 }
 
-/** Cuts a list so that no part has more than `most` members or much more text than a statement. */
+/** Splits a list into chunks of at most `most` items and about one statement's worth of text. */
 export function partsOf<T>(list: readonly T[], most: number, bytes: (item: T) => number): T[][] {
   const parts: T[][] = [];
   let part: T[] = [];
@@ -146,7 +145,7 @@ export function partsOf<T>(list: readonly T[], most: number, bytes: (item: T) =>
   return parts;
 }
 
-/** Characters of a row that are not bounded, about. */
+/** The approximate size of a row's unbounded columns, in characters. */
 export function sizeOf([, , , , owner, name, state, , fields]: Row): number {
   return (owner?.length ?? 0) + (name?.length ?? 0) + (state?.length ?? 0) + fields.length;
 }

@@ -1,7 +1,7 @@
-// Backups, which are SQLite files with the tables of a node's database, whatever that is kept in.
-// They open with the sqlite3 program, and may hold one thing more: files, sealed.
-// Invariant: a backup appears under its name when it is whole and synced, and is its owner's alone.
-// Never here: what the files are (server/node/backup.ts).
+// Backups. A backup is a SQLite file with the node's tables, whichever database the node uses.
+// It can be opened with the sqlite3 program, and may also contain an encrypted bundle of files.
+// Invariant: a backup gets its final name only once complete and synced; only its owner can read
+// it. Never here: which files are bundled (server/node/backup.ts).
 
 import {
   accessSync,
@@ -26,10 +26,10 @@ import { APPLICATION_ID } from './sqlite-open.ts';
 import { explainSqlite } from './sqlite-remedies.ts';
 import { selectionQuery } from './sqlite-select.ts';
 
-/** How long a commit of the node may keep the copy waiting. */
+/** How long the copy waits for one of the node's commits. */
 const BUSY_MS = 30_000;
 
-/** Writes a backup: `fill` makes the file, which `sealed` is then added to. */
+/** Writes a backup: `fill` creates the file, then `sealed` is added to it. */
 export async function writeBackup(
   file: string,
   sealed: Uint8Array | undefined,
@@ -56,7 +56,7 @@ export async function writeBackup(
   }
 }
 
-/** Two backups to one file would delete each other's work. The kernel drops the lock with the process. */
+/** Keeps two backups from overwriting each other. The kernel releases the lock on exit. */
 function claim(file: string, lockFile: string): () => void {
   let holder: SqliteConnection | undefined;
   try {
@@ -74,7 +74,7 @@ function claim(file: string, lockFile: string): () => void {
   };
 }
 
-/** Copies a database file of SQLite as it is at this moment, also while a node writes to it. */
+/** Takes a snapshot of a SQLite database file, even while a node is writing to it. */
 export async function copySqlite(from: string, to: string): Promise<void> {
   if (!existsSync(from)) {
     const fix = "run this as the server's user, in the server's working directory";
@@ -82,7 +82,7 @@ export async function copySqlite(from: string, to: string): Promise<void> {
       `${resolve(from)} does not exist or is not accessible to this user; ${fix}`,
     );
   }
-  // Without a statement, which would keep the file open with libsql until it is collected.
+  // Not a prepared statement: with libsql, that would keep the file open until garbage collection.
   const copy = `VACUUM INTO '${to.replaceAll("'", "''")}'`;
   try {
     withConnection(from, (database) => database.exec(copy));
@@ -91,12 +91,12 @@ export async function copySqlite(from: string, to: string): Promise<void> {
   }
 }
 
-/** An empty one, to be filled from a server. */
+/** Creates an empty backup, to be filled from a database server. */
 export function createBackup(file: string): Promise<Store> {
   return openSqlite(file);
 }
 
-/** Calls `use` with what a backup holds. Throws a `StoreError` when it is none, or damaged. */
+/** Calls `use` with a backup's contents. Throws a `StoreError` if it is invalid or corrupt. */
 export async function readBackup<T>(
   file: string,
   use: (source: Source, sealed: Uint8Array | undefined) => Promise<T>,
@@ -104,7 +104,7 @@ export async function readBackup<T>(
   const there = statSync(file, { throwIfNoEntry: false });
   if (there === undefined) throw new OperatorError(`${file} does not exist`);
   if (!there.isFile()) throw new StoreError('foreign', `${file} is not an Akamu backup`);
-  // SQLite would not say that it may not be read.
+  // SQLite's own error would not mention the missing read permission.
   accessSync(file, constants.R_OK);
   const database = connectSqlite(file, BUSY_MS);
   try {
@@ -125,7 +125,7 @@ function withConnection(file: string, use: (database: SqliteConnection) => unkno
 }
 
 function finish(database: SqliteConnection, sealed: Uint8Array | undefined): void {
-  // One file, without a log beside it.
+  // A single file, with no WAL next to it.
   database.exec('PRAGMA journal_mode = DELETE');
   if (sealed === undefined) return;
   database.exec('CREATE TABLE sealed_files (base64 TEXT NOT NULL)');

@@ -1,6 +1,6 @@
-// What is done to an open SQLite database, synchronously: one transaction per commit, prepared
-// statements throughout. Rows and facts arrive and leave as flat lists, cheap to pass a thread.
-// Invariant: after a failed commit every further use throws.
+// Synchronous operations on an open SQLite database, with prepared statements and one transaction
+// per commit. Rows and metadata are passed as flat lists, which are cheap to send between threads.
+// Invariant: after a failed commit, every further call throws.
 
 import type { RangeQuery, Selection } from '../../../core/crdt/columns.ts';
 import { type Cell, type FoundRow, ROW_CELLS, staleTerms, TERM_CELLS } from '../row.ts';
@@ -11,7 +11,7 @@ import type { SqliteStatement } from './sqlite-driver.ts';
 import { type OpenDatabase, openDatabase, rollBack, type SqliteOptions } from './sqlite-open.ts';
 import { selectionQuery } from './sqlite-select.ts';
 
-/** Rows end to end, of both tables; kinds and ids alternating; meta keys and values alternating. */
+/** Flat lists: the rows of both tables concatenated, kind/id pairs, and meta key/value pairs. */
 export interface PackedBatch {
   readonly rows: readonly Cell[];
   readonly terms: readonly Cell[];
@@ -39,8 +39,8 @@ const UPSERT_ALL = `${INSERT}, owner = excluded.owner, name = excluded.name,
 const AFTER = `SELECT ${RECORD_COLUMNS} FROM records
   WHERE origin = ? AND seq > ? ORDER BY seq, kind, id LIMIT ?`;
 
-// A commit touches about four pages a record. The log may reach some 16 MB between checkpoints,
-// so that a page that many commits touched is copied once.
+// A commit touches about four pages per record. The WAL may grow to about 16 MB between
+// checkpoints, so that a page touched by many commits is copied only once.
 const PAGES_PER_RECORD = 4;
 const PAGES_PER_COMMIT = 2;
 const TERMS_AT_ONCE = 10;
@@ -60,7 +60,7 @@ export class SqliteDatabase {
     return this.#opened.info;
   }
 
-  /** All of the batch, durable on return. Throws, and refuses everything from then on. */
+  /** Writes the batch atomically and durably. After a failure, every further call throws. */
   commit(batch: PackedBatch): void {
     this.#requireSound();
     try {
@@ -77,7 +77,7 @@ export class SqliteDatabase {
     this.#pagesSinceCheckpoint += PAGES_PER_COMMIT + PAGES_PER_RECORD * records;
   }
 
-  /** Kinds and ids alternating; answers a row or nothing for each. */
+  /** `keys` alternates kinds and ids. Returns a row or undefined for each pair. */
   load(keys: readonly string[]): (FoundRow | undefined)[] {
     this.#requireSound();
     const get = this.#statement(`SELECT ${RECORD_COLUMNS} FROM records WHERE kind = ? AND id = ?`);
@@ -123,8 +123,8 @@ export class SqliteDatabase {
   }
 
   /**
-   * Copies the log into the database once enough has gathered. To be called after a commit was
-   * answered. An operator who reads meanwhile only delays it.
+   * Checkpoints the WAL once it is large enough. Call this after responding to a commit. An
+   * operator's concurrent read only delays the checkpoint.
    */
   checkpointWhenDue(): void {
     if (this.#pagesSinceCheckpoint < PAGES_PER_CHECKPOINT || this.#failure !== undefined) return;
@@ -144,7 +144,7 @@ export class SqliteDatabase {
       const row = rows.slice(at, at + ROW_CELLS);
       if (upsert.run(...row).changes === 0) this.#statement(UPSERT_ALL).run(...row);
     }
-    // Those of one certificate at once: each call of a statement costs as much as a row.
+    // Insert a certificate's terms together: each statement call costs as much as a row.
     for (let at = 0; at < terms.length; at += TERMS_AT_ONCE * TERM_CELLS) {
       const part = terms.slice(at, at + TERMS_AT_ONCE * TERM_CELLS);
       const rows = Array(part.length / TERM_CELLS)

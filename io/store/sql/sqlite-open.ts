@@ -1,6 +1,6 @@
-// Opening a node's SQLite file: created private, locked against a second process, checked to be
-// ours, brought to the newest schema.
-// Invariant: whatever is refused here is left as it was found.
+// Opens a node's SQLite file: creates it with private permissions, locks out other processes,
+// checks that it is an Akamu database and migrates it to the latest schema.
+// Invariant: a file that is rejected is left unmodified.
 
 import { closeSync, existsSync, mkdirSync, openSync, realpathSync, statSync } from 'node:fs';
 import { dirname, isAbsolute } from 'node:path';
@@ -10,11 +10,11 @@ import { MIGRATIONS, type Migration } from './schema.ts';
 import { chooseDriver, type SqliteConnection, type SqliteDriver } from './sqlite-driver.ts';
 import { explainSqlite } from './sqlite-remedies.ts';
 
-/** "AKAM": what `file` and sqlite3 show of whose database it is. */
+/** "AKAM": identifies the database's application to `file` and sqlite3. */
 export const APPLICATION_ID = 0x414b414d;
 
 export interface SqliteOptions {
-  /** Most pages of 4 KiB the file may have: a quota, beyond which commits fail. */
+  /** The maximum file size in 4 KiB pages. Commits fail beyond this quota. */
   readonly maxPages?: number;
   /** How long to wait for an operator's own transaction, and for a predecessor's lock. */
   readonly busyMs?: number;
@@ -27,15 +27,15 @@ export interface SqliteOptions {
 export interface OpenDatabase {
   readonly database: SqliteConnection;
   readonly info: SqliteInfo;
-  /** Throws a `StoreError` when the file or its log was deleted or replaced since it was opened. */
+  /** Throws a `StoreError` if the file or its WAL was deleted or replaced since it was opened. */
   requireInPlace(): void;
-  /** Gives the file back, for another process to open. */
+  /** Releases the file so that another process can open it. */
   release(): void;
 }
 
 const DEFAULT_BUSY_MS = 5_000;
-// New ids are random, so beyond the upper levels of the indexes few pages are met twice: 8 MiB
-// serve as well as 32, and the kernel has the rest.
+// New ids are random, so few pages below the top index levels are read twice. 8 MiB performs as
+// well as 32, and the kernel caches the rest.
 const CACHE_KIB = 8_192;
 const MAX_WAL_BYTES_KEPT = 67_108_864;
 
@@ -112,16 +112,16 @@ export function migrate(
   }
 }
 
-/** Ends what failed, if SQLite has not done so by itself. */
+/** Rolls back a failed transaction, unless SQLite already has. */
 export function rollBack(database: SqliteConnection): void {
   try {
     database.exec('ROLLBACK');
   } catch {
-    // There is no transaction any more.
+    // The transaction has already ended.
   }
 }
 
-/** Creates directory and file when missing, for the owner alone; answers the real path. */
+/** Creates the directory and file if missing, with owner-only access. Returns the real path. */
 function prepareFile(file: string): string {
   try {
     mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
@@ -139,7 +139,7 @@ function absent(file: string): string {
   return `${file} does not exist${from}`;
 }
 
-/** A deleted file takes commits as before, and is gone with the process: nobody would notice. */
+/** Detects a deleted file, which would keep accepting commits and lose them all at exit. */
 function placeKeeper(path: string): () => void {
   const opened = [path, `${path}-wal`].map((file) => ({ file, inode: inodeOf(file) }));
   return () => {
@@ -183,7 +183,7 @@ function lock(path: string, connect: (file: string) => SqliteConnection): () => 
   };
 }
 
-/** Refuses a file that some other program filled. */
+/** Rejects a database that belongs to another program. */
 function identify(database: SqliteConnection, path: string): void {
   const owner = readPragma(database, 'application_id', path);
   const isEmpty = readPragma(database, 'schema_version', path) === 0;
@@ -206,9 +206,9 @@ function foreign(path: string): StoreError {
 
 function configure(database: SqliteConnection, { maxPages }: SqliteOptions): void {
   database.exec('PRAGMA journal_mode = WAL');
-  // FULL syncs the log at every commit: promise 1, nothing acknowledged is lost.
+  // FULL syncs the WAL at every commit, so that no acknowledged write is lost.
   database.exec('PRAGMA synchronous = FULL');
-  // The adapter checkpoints after it has answered, so that no commit waits for one.
+  // The adapter checkpoints after responding, so that no commit waits for a checkpoint.
   database.exec('PRAGMA wal_autocheckpoint = 0');
   database.exec(`PRAGMA journal_size_limit = ${MAX_WAL_BYTES_KEPT}`);
   database.exec(`PRAGMA cache_size = -${CACHE_KIB}`);

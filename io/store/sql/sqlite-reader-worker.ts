@@ -1,4 +1,4 @@
-// The thread of sqlite-reader.ts. Invariant: one answer to each question, and nothing is written.
+// The worker thread of sqlite-reader.ts. Invariant: read-only, with one response per query.
 
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Rows } from '../reader.ts';
@@ -19,7 +19,7 @@ function main(port: NonNullable<typeof parentPort>): void {
   const database = connectSqlite(workerData as string, BUSY_MS);
   database.exec('PRAGMA query_only = ON');
   database.exec(`PRAGMA cache_size = -${CACHE_KIB}`);
-  /** As many as there are shapes of searches. */
+  /** One prepared statement per shape of search. */
   const statements = new Map<string, SqliteStatement>();
   port.on('message', ({ sql, values }: Question) => {
     let answer: Answer;

@@ -1,18 +1,18 @@
-// Reads an SQLite file that a node is writing to. The queries run in a thread of their own: a long one
-// holds up neither the node nor its commits.
-// Invariant: the thread is gone when a question took too long or could not be asked.
+// Reads a SQLite file that a node is writing to. Queries run in their own thread, so a slow one
+// blocks neither the node nor its commits.
+// Invariant: the thread is terminated if a query times out or cannot be run.
 
 import { Worker } from 'node:worker_threads';
 import type { Connection, Rows } from '../reader.ts';
 import { StoreError } from '../store.ts';
 import type { Answer, Question } from './sqlite-reader-worker.ts';
 
-/** As long as a server lets a statement run. */
+/** The same as the statement timeout on database servers. */
 const ANSWER_MS = 30_000;
-// The path of the compiled module, which stands beside this one.
+// The path of the compiled module, which is next to this one.
 const WORKER = new URL('./sqlite-reader-worker.js', import.meta.url);
 
-/** One question at a time. They reject with a `StoreError`, also when the file cannot be opened. */
+/** Runs one query at a time. Rejects with a `StoreError`, also if the file cannot be opened. */
 export function readSqlite(file: string, answerMs: number = ANSWER_MS): Connection {
   const worker = new Worker(WORKER, { workerData: file, name: 'sqlite-reader' });
   let settle: ((answer: Answer) => void) | undefined;
@@ -24,7 +24,7 @@ export function readSqlite(file: string, answerMs: number = ANSWER_MS): Connecti
   worker.on('message', (answer: Answer) => settle?.(answer));
   worker.on('error', (error: Error) => fail(error.message));
   worker.on('exit', () => fail('its worker thread exited'));
-  // Nothing is lost when the process ends meanwhile.
+  // The thread only reads, so nothing is lost if the process exits first.
   worker.unref();
   const ask = (question: Question): Promise<Answer> =>
     new Promise((resolve) => {

@@ -1,5 +1,5 @@
-// What an operator can do about an error of SQLite, whose own words name neither file nor cause.
-// Invariant: every message begins with the file.
+// Adds remedies for the operator to SQLite's errors, which name neither the file nor the cause.
+// Invariant: every message begins with the file's path.
 
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -22,7 +22,7 @@ export function explainSqlite(path: string, error: unknown): StoreError {
   return new StoreError('failed', `${path}: ${said}${remedy === undefined ? '' : `; ${remedy}`}`);
 }
 
-/** Whose it is, and who wants it: as a rule somebody has run a command as root. */
+/** Names the file's owner and the current user. The usual cause is a command run as root. */
 function ownerOf(path: string): string {
   const found = [path, dirname(path)].flatMap((each) => {
     const stat = statSync(each, { throwIfNoEntry: false });

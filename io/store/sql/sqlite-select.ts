@@ -1,6 +1,6 @@
-// The SQL of a selection in SQLite, and which index serves it.
-// Invariant: the text depends on the shape of the selection and on a closed set of words only, so
-// the number of prepared statements is bounded.
+// Builds the SQLite query for a selection and chooses its index.
+// Invariant: the SQL depends only on the selection's shape and a closed set of literals, so the
+// number of prepared statements is bounded.
 
 import type { Selection } from '../../../core/crdt/columns.ts';
 import { conditionsOf, isIndexedState, RECORD_COLUMNS } from './conditions.ts';
@@ -10,8 +10,8 @@ export interface Query {
   readonly parameters: readonly (string | number)[];
 }
 
-// The first index whose condition holds is used, by name, so that no plan depends on statistics.
-// Without one the primary key serves: a walk through the kind in the order of ids.
+// The first index whose condition holds is named in the query, so that no plan depends on
+// statistics. If none applies, the primary key is used to scan the kind in id order.
 const INDEX_CHOICES: readonly {
   readonly index: string;
   readonly serves: (selection: Selection) => boolean;

@@ -1,5 +1,5 @@
-// The thread in which SQLite runs, so that no fsync ever blocks the event loop.
-// Invariant: one answer per request, in the order of the requests; so neither carries a number.
+// The worker thread that runs SQLite, so that fsync never blocks the event loop.
+// Invariant: one response per request, in request order, so messages need no ids.
 
 import { parentPort, workerData } from 'node:worker_threads';
 import type { StoreFault } from '../store.ts';
@@ -7,7 +7,7 @@ import { SqliteDatabase } from './sqlite-database.ts';
 import type { SqliteOptions } from './sqlite-open.ts';
 import { explainSqlite } from './sqlite-remedies.ts';
 
-/** What the thread is started with. */
+/** The worker's startup data. */
 export interface WorkerStart {
   readonly file: string;
   readonly options: SqliteOptions;
@@ -18,7 +18,7 @@ type Method = 'commit' | 'load' | 'select' | 'after' | 'read' | 'meta' | 'check'
 /** A method of the database, followed by its arguments. */
 export type Request = { [M in Method]: readonly [M, ...Parameters<SqliteDatabase[M]>] }[Method];
 
-/** A request that failed; every other answer is the bare value, null for none. */
+/** The response to a failed request. Any other response is the bare value, or null for none. */
 export interface Failure {
   readonly fault: StoreFault;
   readonly detail: string;

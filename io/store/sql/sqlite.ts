@@ -1,7 +1,7 @@
-// A store in a SQLite file. This side only packs and unpacks; the database lives in a thread.
-// Packing to flat rows of text here costs this thread 3 µs a record and the whole machine half of
-// what structured clones of records cost.
-// Invariant: answers come in the order of requests.
+// The SQLite store. The database runs in a worker thread; this side only packs and unpacks rows.
+// Packing into flat rows costs this thread 3 µs per record, and in total half as much CPU as
+// structured clones of the records would.
+// Invariant: responses arrive in request order.
 
 import { Worker } from 'node:worker_threads';
 import type { Selection } from '../../../core/crdt/columns.ts';
@@ -40,7 +40,7 @@ interface Waiting {
   readonly reject: (error: StoreError) => void;
 }
 
-// The path of the compiled module, which stands beside this one.
+// The path of the compiled module, which is next to this one.
 const WORKER = new URL('./sqlite-worker.js', import.meta.url);
 
 /** Opens or creates the database `file`. Rejects with a `StoreError` that names the remedy. */
@@ -159,7 +159,7 @@ class SqliteStore implements Store {
     else asker?.resolve(answer);
   }
 
-  /** Without its thread the store is lost: all who wait are told, all who come are refused. */
+  /** The worker thread has died: rejects all pending and future requests. */
   #lose(reason: string): void {
     const error = new StoreError('failed', reason);
     this.#isLost = true;
@@ -179,7 +179,7 @@ class SqliteStore implements Store {
   }
 }
 
-/** No row has an empty key, so it stands for one that no row can have. */
+/** Replaces unstorable keys with the empty key, which matches no row. */
 function keysOf(keys: readonly RecordKey[]): string[] {
   return keys.flatMap(({ kind, id }) => (isStorable(kind + id) ? [kind, id] : ['', '']));
 }

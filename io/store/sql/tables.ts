@@ -1,15 +1,15 @@
-// The two tables, records and meta, and their indexes, in the words of each database.
-// Measured for SQLite: a rowid table takes 10 µs a record, WITHOUT ROWID 23 µs (fields of 2 KB
+// The tables `records` and `meta` and their indexes, in each SQL dialect.
+// Measured for SQLite: a rowid table takes 10 µs per record and WITHOUT ROWID 23 µs (2 KB fields
 // spill into overflow pages); partial indexes take 10 µs against 16 µs for full ones.
-// Invariant: keys and origins compare as UTF-8 bytes; whatever io/store/row.ts lets pass can be
-// stored, so columns a peer can fill at will are indexed by their beginning only. Fields are plain
-// text that holds JSON: types for JSON refuse some of it (NUL, depth) or do not give it back as it
-// was. Never here: versions (schema.ts), views.
+// Invariant: keys and origins compare as UTF-8 bytes. Any row that io/store/row.ts accepts can be
+// stored, so columns that a peer controls are indexed by prefix only. Fields are JSON in a text
+// column, because native JSON types reject some values (NUL, deep nesting) or do not round-trip
+// them. Never here: versions (schema.ts), views.
 
-/** States that a start-up or a CRL looks for. They are few, so their index stays small. */
+/** The states queried at startup or for a CRL. Few records have them, so the index stays small. */
 export const INDEXED_STATES: readonly string[] = ['pending', 'processing', 'revoked'];
 
-/** Characters of owners, names and states that the indexes of servers hold. */
+/** The prefix length, in characters, by which database servers index owners, names and states. */
 export const INDEXED_CHARACTERS = 64;
 
 const IS_INDEXED_STATE = INDEXED_STATES.map((state) => `state = '${state}'`).join(' OR ');

@@ -1,7 +1,7 @@
-// Views for operators: the records as plain tables, so that "what expires this week" is one SELECT
-// against any node's database. Described once; each dialect says how it reads a field.
-// Invariant: read-only conveniences; of the program only the searches of operators read them, and a record
-// of odd shape shows as NULLs and breaks nothing.
+// SQL views that show records as plain tables, so that an operator can find out what expires this
+// week with one SELECT. Each view is defined once; each dialect defines how to read a field.
+// Invariant: the views are read-only, and Akamu itself uses them only for operators' searches. A
+// malformed record shows up as NULLs and never causes an error.
 
 export type Dialect = 'sqlite' | 'postgres' | 'mariadb';
 
@@ -12,7 +12,7 @@ type Source =
   | { readonly number: readonly string[] }
   /** An object or an array, as JSON. */
   | { readonly json: readonly string[] }
-  /** 1 where there is such a number, else what `or` has. */
+  /** 1 if there is a number at this path, otherwise the value of `or`. */
   | { readonly oneIf: readonly string[]; readonly or: Source }
   /** Unix milliseconds as a UTC time of the dialect, to whole seconds. */
   | { readonly utcOf: Source };
@@ -27,7 +27,7 @@ const ID: Source = { column: 'id' };
 const OWNER: Source = { column: 'owner' };
 const NAME: Source = { column: 'name' };
 const STATE: Source = { column: 'state' };
-/** As the index on expiry has it. */
+/** Uses the column, so that the expiry index applies. */
 const EXPIRES_MS: Source = { column: 'expires_ms' };
 const CREATED_MS: Source = { number: ['made', 'value', 'createdMs'] };
 
@@ -53,7 +53,7 @@ const CERTIFICATES: View = {
   },
 };
 
-/** A reason can be raised to keyCompromise, which is 1. */
+/** A revocation reason can be upgraded to keyCompromise, which is 1. */
 const RAISED_CERTIFICATES: View = {
   ...CERTIFICATES,
   columns: {
@@ -85,7 +85,7 @@ const ORDERS: View = {
   },
 };
 
-/** What clients chose, after the columns that there were. */
+/** Adds the profile that the client chose, after the existing columns. */
 const PROFILED: readonly View[] = [RAISED_CERTIFICATES, ORDERS].map((view) => {
   return { ...view, columns: { ...view.columns, profile: { text: ['made', 'value', 'profile'] } } };
 });
@@ -127,7 +127,7 @@ const AUTHORIZATIONS: View = {
 
 const RECORD_VIEWS: readonly View[] = [CERTIFICATES, ORDERS, ACCOUNTS, AUTHORIZATIONS];
 
-/** Every view there is, whatever the version that brought it: names an operator must not use. */
+/** The views of all schema versions. Operators must not use these names. */
 export const VIEW_NAMES: readonly string[] = [...RECORD_VIEWS.map(({ name }) => name), 'node_keys'];
 
 const LAST_MS = 253_402_300_799_999;
@@ -144,7 +144,7 @@ interface Reader {
 
 const SQLITE: Reader = sqliteReader((path) => `fields ->> ${jsonPath(path)}`);
 
-/** For programs with SQLite before 3.38, which take a database with `->>` in it for malformed. */
+/** For clients with SQLite before 3.38, which consider a schema that uses `->>` malformed. */
 const OLD_SQLITE: Reader = sqliteReader((path) => `json_extract(fields, ${jsonPath(path)})`);
 
 const POSTGRES: Reader = {
@@ -180,22 +180,22 @@ const READERS: { readonly [D in Dialect]: Reader } = {
   mariadb: MARIADB,
 };
 
-/** The views over records: what schema 1 has. */
+/** Schema 1: the views over records. */
 export function recordViews(dialect: Dialect): readonly string[] {
   return viewsBy(READERS[dialect]);
 }
 
-/** The same for every SQLite since 3.9: what schema 3 has. */
+/** Schema 3: the same views, compatible with SQLite 3.9 and later. */
 export function plainSqliteViews(): readonly string[] {
   return [...RECORD_VIEWS.map(({ name }) => `DROP VIEW ${name}`), ...viewsBy(OLD_SQLITE)];
 }
 
-/** Certificates with the reason that counts: what schema 4 has. */
+/** Schema 4: certificates with their effective revocation reason. */
 export function raisedReasonView(dialect: Dialect): readonly string[] {
   return replaced(dialect, [RAISED_CERTIFICATES]);
 }
 
-/** Certificates and orders with their profile: what schema 6 has. */
+/** Schema 6: certificates and orders with their profile. */
 export function profileViews(dialect: Dialect): readonly string[] {
   return replaced(dialect, PROFILED);
 }
@@ -204,7 +204,7 @@ function replaced(dialect: Dialect, views: readonly View[]): readonly string[] {
   if (dialect === 'sqlite') {
     return [...views.map(({ name }) => `DROP VIEW ${name}`), ...viewsBy(OLD_SQLITE, views)];
   }
-  // Replaced and not dropped: operators may have built on them.
+  // Replace instead of dropping, because operators' own views may depend on these.
   return viewsBy({ ...READERS[dialect], create: 'CREATE OR REPLACE VIEW' }, views);
 }
 
@@ -219,7 +219,7 @@ function viewsBy(reader: Reader, views: readonly View[] = RECORD_VIEWS): readonl
   });
 }
 
-/** The node's own keys, as facts whose private part is wrapped: what schema 2 has. */
+/** Schema 2: the node's own keys, from metadata in which the private parts are encrypted. */
 export function nodeKeysView(dialect: Dialect): string {
   const key = dialect === 'mariadb' ? '`key`' : 'key';
   const name = `substr(${key}, ${'node-key/'.length + 1})`;
@@ -239,7 +239,7 @@ function expression(reader: Reader, source: Source): string {
   return reader.utc(expression(reader, source.utcOf));
 }
 
-/** Milliseconds that are a time, else NULL: what a database would raise an error for. */
+/** The milliseconds if they are a valid time, otherwise NULL, to avoid a database error. */
 function within(ms: string): string {
   return `(CASE WHEN (${ms}) BETWEEN 0 AND ${LAST_MS} THEN (${ms}) END)`;
 }
