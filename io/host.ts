@@ -1,15 +1,15 @@
-// What the core gets of the host: its clocks, and unpredictable bytes.
-// Invariant: monotonic time never goes back, wall time may; no byte is handed out twice.
+// The host's clocks and randomness, as the core receives them.
+// Invariant: monotonic time never goes back, but wall time may; no random byte is used twice.
 
 import { randomFillSync } from 'node:crypto';
 import type { Now } from '../core/lib/time.ts';
 
-/** What a driver hands the core with every input. Whole milliseconds. */
+/** The time that a driver passes to the core with every input, in whole milliseconds. */
 export function hostNow(): Now {
   return { wallMs: Date.now(), monoMs: Math.floor(performance.now()) };
 }
 
-/** Bytes are drawn in blocks: one call for each request costs more than the bytes do. */
+/** Random bytes are drawn in blocks, because a call per request costs more than the bytes. */
 const BLOCK = 8192;
 let block = new Uint8Array(0);
 let used = 0;

@@ -1,8 +1,8 @@
-// The log: one line an event, on standard error, in the form operators know:
+// The logger. It writes one line per event to standard error, in a familiar format:
 // `INFO gossip: first-contact merge complete peer="http://node2…" accounts=142`.
-// Invariant: an event is exactly one line whatever its values hold (control characters are
-// escaped, lengths bounded), so nothing a client sends can forge another line.
-// Never here: deciding what is worth saying, and secrets: callers redact them first.
+// Invariant: an event is always exactly one line (control characters are escaped and lengths are
+// bounded), so a client cannot forge a log line.
+// Never here: deciding what to log, or redacting secrets, which callers must do first.
 
 import { fstatSync } from 'node:fs';
 import type { LogLevel } from '../core/lib/log.ts';
@@ -17,7 +17,7 @@ export type LogValue = string | number | bigint | boolean | undefined;
 /** Written in the order given; undefined values are left out. */
 export type LogFields = Readonly<Record<string, LogValue>>;
 
-/** `target` is the part of the program that speaks: `gossip`, `acme`, `store`. */
+/** `target` is the component that logs: `gossip`, `acme`, `store`. */
 export type LogMethod = (target: string, message: string, fields?: LogFields) => void;
 
 export interface Log extends Readonly<Record<LogLevel, LogMethod>> {
@@ -30,7 +30,7 @@ export interface LogOptions {
   readonly format: LogFormat;
   /** Whether text lines begin with the time; JSON lines always have it. */
   readonly timestamps: boolean;
-  /** Whether lines begin with their level as systemd's journal reads it, and takes it away. */
+  /** Whether lines start with a priority prefix, which systemd's journal parses and strips. */
   readonly priorities?: boolean;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
@@ -46,7 +46,7 @@ interface Event {
   readonly timeMs: number;
 }
 
-/** The numbers of syslog. */
+/** Syslog severity numbers. */
 const PRIORITIES = { error: 3, warn: 4, info: 6, debug: 7 } as const satisfies {
   readonly [level in LogLevel]: number;
 };
@@ -75,7 +75,7 @@ export function createLog(options: LogOptions): Log {
   };
 }
 
-/** The log of the process. The journal has the time itself, and asks for levels by number. */
+/** The process's logger. Under the journal it omits timestamps and adds priority prefixes. */
 export function createProcessLog(
   config: { readonly level: LogLevel; readonly format: LogFormat },
   isJournal: boolean,
@@ -86,15 +86,15 @@ export function createProcessLog(
 }
 
 /**
- * Whether systemd reads this file descriptor. `stream` is JOURNAL_STREAM, which whatever a service
- * starts inherits, also when it writes elsewhere (systemd.exec(5)).
+ * Whether this file descriptor is connected to the journal. `stream` is JOURNAL_STREAM, which a
+ * service's child processes inherit even if their output is redirected (systemd.exec(5)).
  */
 export function isJournalStream(stream: string | undefined, descriptor: number): boolean {
   const { dev, ino } = fstatSync(descriptor);
   return stream === `${dev}:${ino}`;
 }
 
-/** Every line with its level in front, as sd-daemon(3) has it: `journalctl -p` filters by that. */
+/** Prefixes every line with its sd-daemon(3) priority, which `journalctl -p` filters on. */
 export function withPriority(level: LogLevel, lines: string): string {
   return lines.replace(/^(?=.)/gm, `<${PRIORITIES[level]}>`);
 }
@@ -123,7 +123,7 @@ function entries(fields: LogFields): readonly (readonly [string, Exclude<LogValu
     .flatMap(([name, value]) => (value === undefined ? [] : [[fieldName(name), value] as const]));
 }
 
-/** A name that every reader of the line takes for one. */
+/** Sanitizes a field name so that any log parser reads it as a single name. */
 function fieldName(name: string): string {
   const plain = name.replace(/[^A-Za-z0-9_.]/g, '_');
   return OWN_MEMBERS.has(plain) ? `${plain}_` : plain;

@@ -5,7 +5,7 @@
 import { OFFERED_TYPES } from '../core/contract/validation.ts';
 import { type ProcessSample, processSampler } from './process-sampler.ts';
 
-/** The values a label may have: a closed set, or how many different ones at most. */
+/** A label's allowed values: a closed set, or the maximum number of distinct values. */
 type LabelValues = readonly string[] | number;
 interface Metric {
   readonly type: 'counter' | 'gauge' | 'histogram';
@@ -213,13 +213,13 @@ type NameOf<Type> = {
 type LabelsOf<N extends MetricName> = {
   readonly [L in keyof (typeof METRICS)[N]['labels']]: string;
 };
-/** Labels are given exactly where the table has them. */
+/** Labels are required exactly when the table declares them. */
 type LabelArguments<N extends MetricName> = keyof LabelsOf<N> extends never
   ? [labels?: Readonly<Record<string, never>>]
   : [labels: LabelsOf<N>];
 
 export interface Metrics {
-  /** `by` is not negative; 1 without it. */
+  /** `by` must not be negative, and defaults to 1. */
   readonly increment: <N extends NameOf<'counter'>>(
     name: N,
     ...rest: [...LabelArguments<N>, by?: number]
@@ -244,7 +244,7 @@ export const METRICS_CONTENT_TYPE: string = 'text/plain; version=0.0.4; charset=
 interface Series {
   readonly labels: string;
   value: number;
-  /** Of a histogram: how many observations fell into each bucket and not into a smaller one. */
+  /** For a histogram: the number of observations in each bucket, not cumulative. */
   readonly buckets: number[];
   count: number;
 }
@@ -275,7 +275,7 @@ type Labels = Readonly<Record<string, string>> | undefined;
 class Registry {
   readonly #series: Map<string, Map<string, Series>> = new Map();
   readonly #seen: Map<string, Set<string>> = new Map();
-  /** Series by name and label values as they were given: a short cut, since labels cost. */
+  /** Caches series by name and raw label values, because processing labels is slow. */
   readonly #known: Map<string, Series> = new Map();
 
   constructor() {

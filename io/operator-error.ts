@@ -1,18 +1,18 @@
-// An error that was foreseen: its message tells an operator what is wrong and what to do, so the
-// stack, which is for those who mend the program, would only hide it.
-// Invariant: a message says all there is to know.
+// An expected error. Its message tells the operator what is wrong and what to do, so it is shown
+// without a stack trace, which would only bury it.
+// Invariant: the message is complete on its own.
 
 export class OperatorError extends Error {
   override readonly name: string = 'OperatorError';
 }
 
-/** Whether the message says it all; also of what the system refuses, with the call and the path. */
+/** Whether the message is enough. Includes system errors, which name the call and the path. */
 export function isForeseen(error: unknown): boolean {
   if (error instanceof OperatorError) return true;
   return error instanceof Error && 'syscall' in error && typeof error.syscall === 'string';
 }
 
-/** What is said of an error: the message, and of one that nobody foresaw the stack. */
+/** Describes an error: the message if it was expected, otherwise the stack trace. */
 export function accountOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   return isForeseen(error) ? error.message : (error.stack ?? error.message);

@@ -1,18 +1,18 @@
-// Text of others (operators' files and arguments, names, answers of servers) made fit to be shown.
-// Invariant: nothing that comes out steers a terminal, begins a line or reorders what stands beside
-// it.
+// Makes untrusted text (operators' files and arguments, names, server responses) safe to display.
+// Invariant: the output cannot control a terminal, start a new line or reorder the surrounding
+// text.
 
-/** Control, format (which reorder text) and line separators, and halves of characters. */
+/** Control and format (including bidi) characters, line separators and lone surrogates. */
 const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/gu;
-/** What JSON leaves as it is but a terminal or a pager obeys: C1, line separators, reordering. */
+/** Left unescaped by JSON but interpreted by terminals: C1, line separators, bidi controls. */
 const OBEYED = /[\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
 
-/** `sign` stands for each character that is not plainly visible. */
+/** Replaces each unprintable character with `sign`. */
 export function printable(text: string, sign: string = '\uFFFD'): string {
   return text.replace(UNPRINTABLE, sign);
 }
 
-/** JSON data with all its texts and names printable, for people; programs get `plainJson`. */
+/** Makes all strings and keys in JSON data printable. Output for programs uses `plainJson`. */
 export function printableData<T>(data: T): T {
   const change = (value: unknown): unknown => {
     if (typeof value === 'string') return printable(value);

@@ -1,7 +1,6 @@
-// What the process says of itself at a scrape: memory, CPU, and how late its event loop has been.
-// Invariant: each scrape hears of the time since the one before.
+// Samples the process's memory, CPU time and event loop delay for a metrics scrape.
+// Invariant: each scrape reports the longest delay since the previous one.
 
-/** What the process itself says at a scrape. */
 export type ProcessSample = Readonly<
   Record<
     | 'akamu_event_loop_lag_max_seconds'
@@ -12,7 +11,7 @@ export type ProcessSample = Readonly<
   >
 >;
 
-/** How often the event loop is asked whether it is late. */
+/** How often the event loop delay is measured. */
 const TICK_MS = 20;
 
 /** Samples this process. Its timer does not keep the process alive. */
@@ -27,7 +26,7 @@ export function processSampler(): () => ProcessSample {
   setInterval(tick, TICK_MS).unref();
   return () => {
     const { user, system } = process.cpuUsage();
-    // A scrape that was itself kept waiting counts too.
+    // Include the delay of this scrape itself.
     const longestMs = Math.max(0, lagMs, performance.now() - dueMs);
     lagMs = 0;
     return {

@@ -1,7 +1,7 @@
-// Whether a CA is called what the configuration says. The name goes into certificates when the CA
-// is made, and to change it in the file later changes nothing.
-// Invariant: a certificate that is missing or cannot be read is no matter of names: the server says
-// so when it starts.
+// Checks that a CA's certificate has the name that the configuration gives it. The name is fixed
+// when the CA is created, so editing it in the file later has no effect.
+// Invariant: a missing or unreadable certificate is not reported here; the server reports it at
+// startup.
 
 import { X509Certificate } from 'node:crypto';
 import { subjectParts } from '../crypto/subject.ts';
@@ -10,7 +10,7 @@ import { quote } from './error.ts';
 import type { Config } from './setting/config.ts';
 import type { Violation } from './violation.ts';
 
-/** The parts of the name, as the file and as certificates call them. */
+/** The name's attributes, as the file and as certificates spell them. */
 const PARTS = [
   ['common_name', 'commonName', 'CN'],
   ['organization', 'organization', 'O'],
@@ -33,7 +33,7 @@ export function nameWarnings({ ca }: Config): readonly Violation[] {
   });
 }
 
-/** The parts of a CA's name by their types, such as CN; undefined when there is no certificate. */
+/** A CA's subject attributes by type, such as CN; undefined if there is no certificate. */
 export function subjectOf(certFile: string): Readonly<Record<string, unknown>> | undefined {
   try {
     return subjectParts(new X509Certificate(readCertificates(certFile)));

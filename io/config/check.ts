@@ -1,7 +1,7 @@
-// Checks one value of akamu.toml against its setting: the type, the bounds, the format, the choice.
-// Invariant: what passes has exactly the type the configuration's interface gives the field.
-// A complaint never repeats the value of a secret. Never here: where the value stands in the file,
-// relations to other values (relations.ts).
+// Checks one value of akamu.toml against its setting: type, bounds, format and allowed values.
+// Invariant: a value that passes has exactly the type of its field in the configuration. Errors
+// never quote a secret.
+// Never here: positions in the file, constraints between settings (relations.ts).
 
 import { isJsonObject } from '../../core/lib/json.ts';
 import { nearest } from '../../core/lib/suggest.ts';
@@ -11,15 +11,15 @@ import { checkFormat } from './setting/format.ts';
 import type { Leaf } from './setting/setting.ts';
 
 export interface ValueFault {
-  /** The element of a list, or the name in a map, that is wrong; empty for the value itself. */
+  /** The index or map key of the invalid element; empty for the value itself. */
   readonly within: readonly (string | number)[];
-  /** Set when the name is at fault, and not what it stands for. */
+  /** Set when the key is invalid, not its value. */
   readonly at?: 'key';
   readonly message: string;
   readonly fix: string;
 }
 
-/** All that is wrong with `value`; empty when it fits. `name` is the key, for the message. */
+/** All errors in `value`; empty if it is valid. `name` is the key, for messages. */
 export function checkValue(name: string, setting: Leaf, value: unknown): readonly ValueFault[] {
   switch (setting.type) {
     case 'text':
@@ -47,7 +47,7 @@ export function isTable(value: unknown): value is Readonly<Record<string, unknow
   return isJsonObject(value) && !(value instanceof Date);
 }
 
-/** What a TOML value is, in TOML's words. */
+/** A value's type, in TOML's terms. */
 export function kindOf(value: unknown): string {
   if (Array.isArray(value)) return 'an array';
   if (value instanceof Date) return 'a date';

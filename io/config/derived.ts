@@ -1,7 +1,7 @@
-// Defaults that follow from other settings. The schema says each in words (`derived`); here each
-// is computed, and the configuration becomes whole.
-// Invariant: a value the operator wrote is never changed. Never here: fixed defaults
-// (setting/schema.ts).
+// Computes the defaults that depend on other settings, which completes the configuration. The
+// schema describes each of them in its `derived` text.
+// Invariant: a value that the operator set is never changed.
+// Never here: fixed defaults (setting/schema.ts).
 
 import { dirname, join } from 'node:path';
 import { parseDatabaseUrl } from './setting/address.ts';
@@ -45,7 +45,7 @@ function completeCa(ca: CaDraft, draft: Draft): CaConfig {
   };
 }
 
-/** SQLite has one writer, and each node is the only one of its database. */
+/** SQLite has a single writer, and nodes never share a database. */
 function defaultConnections(url: string): number {
   const kind = parseDatabaseUrl(url)?.kind;
   return kind === 'postgres' || kind === 'mariadb' ? SERVER_DATABASE_CONNECTIONS : 1;

@@ -1,5 +1,5 @@
-// The configuration in force, for people and scripts to look at: TOML names, plain values.
-// Invariant: no secret is in it, so it may be printed, logged and sent.
+// The effective configuration, with TOML names and plain values, for people and scripts to read.
+// Invariant: it contains no secrets, so it is safe to print, log and send.
 
 import { redact } from './secrets.ts';
 import type { Config } from './setting/config.ts';

@@ -1,24 +1,24 @@
-// A mistake in akamu.toml as the operator sees it: file, line, column, the line with a caret under
-// the offending key or value, what is wrong, and the fix.
-// Invariant: what is drawn cannot steer a terminal or a log (control characters are replaced), is
-// bounded, and shows no secret. Never here: finding mistakes (read.ts).
+// Renders an error in akamu.toml: the file, line and column, the line itself with a caret under the
+// offending key or value, the problem and the fix.
+// Invariant: the output is bounded, shows no secrets and has its control characters replaced, so it
+// cannot manipulate a terminal or a log. Never here: finding errors (read.ts).
 
 import { printable } from '../printable.ts';
 import type { Path, Span } from './locate.ts';
 
 export interface ConfigError {
   readonly file: string;
-  /** From 1; 0 when the mistake has no place in a text, such as a file that cannot be read. */
+  /** 1-based; 0 if the error has no position, as with a file that cannot be read. */
   readonly line: number;
-  /** From 1, in characters. */
+  /** 1-based, in characters. */
   readonly column: number;
   readonly message: string;
   readonly fix: string;
-  /** The line and the carets below it, without line numbers; empty when there is no place. */
+  /** The line and the carets below it, without line numbers; empty if there is no position. */
   readonly excerpt: readonly string[];
 }
 
-/** A mistake before it is located. */
+/** An error that has not been located in the text yet. */
 export interface Fault {
   readonly path: Path;
   readonly at: 'key' | 'value';
@@ -26,7 +26,7 @@ export interface Fault {
   readonly fix: string;
 }
 
-/** A warning keeps nobody from starting. */
+/** A warning does not prevent startup. */
 export type Kind = 'error' | 'warning';
 
 const MAX_SHOWN = 20;
@@ -49,7 +49,7 @@ export function pointAt(
   return { line, column: before + 1, excerpt: underline(drawn, before, Math.max(1, width)) };
 }
 
-/** All errors, one block each, in the manner of compilers. Ends with a line break. */
+/** Renders the errors in compiler style, one block each. Ends with a newline. */
 export function renderErrors(errors: readonly ConfigError[], kind: Kind = 'error'): string {
   const blocks = errors.slice(0, MAX_SHOWN).map((error) => renderError(error, kind));
   const hidden = errors.length - blocks.length;
@@ -68,7 +68,7 @@ export function renderError(error: ConfigError, kind: Kind = 'error'): string {
   return `${place}: ${kind}: ${error.message}\n${drawing} ${gutter} = fix: ${error.fix}\n`;
 }
 
-/** Text of the operator's, made fit for a message: one line, bounded, in double quotes. */
+/** Formats operator input for a message: one line, truncated, in double quotes. */
 export function quote(value: string): string {
   const short = value.length > 80 ? `${value.slice(0, 79)}…` : value;
   return `"${printable(short)}"`;

@@ -1,7 +1,7 @@
-// Writes akamu.example.toml, which is also what `akamu init --full` writes: every setting with its
-// words, its bounds and its default.
-// Invariant: as written it parses to the defaults; with the `#` of every commented setting removed
-// it parses too. Settings are commented as `#key`, words as `# word`.
+// Generates akamu.example.toml, which `akamu init --full` also writes: every setting with its
+// description, bounds and default.
+// Invariant: the file parses to the defaults, and still parses with every setting uncommented.
+// Settings are commented out as `#key`, and prose is written as `# text`.
 
 import { wrap } from '../printable.ts';
 import { isSecret } from './secrets.ts';
@@ -26,7 +26,7 @@ export function exampleConfig(): string {
   return `${[...head, '', ...settings(SCHEMA, [], true)].join('\n').trimEnd()}\n`;
 }
 
-/** A section's own keys come before its tables, as TOML needs it. */
+/** A section's own keys come before its subtables, as TOML requires. */
 function settings(keys: SettingTable, path: readonly string[], active: boolean): string[] {
   const rank = (setting: Setting): number =>
     isSection(setting) ? 2 : setting.type === 'text-map' ? 1 : 0;
@@ -86,7 +86,7 @@ function words({ doc, breaks }: Words, more: readonly string[] = []): string[] {
   return [breaks === undefined ? doc : `${doc} ${breaks}`, ...more].flatMap(comment);
 }
 
-/** The default, bounds and choices, as far as the line below does not show them. */
+/** The default, bounds and choices, unless the setting's own line already shows them. */
 function facts(setting: Leaf): readonly string[] {
   const { derived, default: fallback, example } = setting;
   const found: string[] = [];

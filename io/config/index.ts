@@ -1,5 +1,5 @@
-// The configuration for the rest of the program: the type, the reader, the file, the example.
-// Invariant: nothing but re-exports.
+// The configuration's public interface: its type, the parser, the file loader and the example.
+// Invariant: only re-exports.
 
 export { effectiveConfig } from './effective.ts';
 export { type ConfigError, renderErrors } from './error.ts';

@@ -1,6 +1,6 @@
-// The short configuration that `akamu cluster join` writes: what a node of the cluster has told of
-// its own, with the addresses and the places of files of this machine.
-// Invariant: the other node chooses no path on this machine, except where to find its external secrets.
+// Builds the short configuration that `akamu cluster join` writes: an existing node's shared
+// settings, combined with this machine's addresses and file paths.
+// Invariant: the other node cannot choose paths on this machine, except those of external secrets.
 
 import { stringify } from 'smol-toml';
 import type { JsonObject } from '../../core/lib/json.ts';
@@ -8,23 +8,23 @@ import { isLoopback, isWildcard, parseListenAddress } from './setting/address.ts
 import type { CaPlaces, SharedSettings } from './shared.ts';
 
 export interface Told extends SharedSettings {
-  /** Where the nodes find each other: the one that tells, then all others. */
+  /** The nodes' gossip URLs: the responding node first, then all others. */
   readonly urls: readonly string[];
 }
 
-/** The way to the cluster, as the call that asked has found it. */
+/** The route to the cluster, as observed by the join request. */
 export interface Way {
-  /** Of the node that was asked. */
+  /** The URL of the node that was contacted. */
   readonly url: string;
-  /** Address of this machine towards it. */
+  /** This machine's local address on that connection. */
   readonly ownAddress: string;
 }
 
 const CA_FOLDER = 'data/ca';
-/** Sections of [mtc] that name files, which this machine has in other places or not at all. */
+/** Sections of [mtc] that name files, which this machine keeps elsewhere or does not have. */
 const OF_A_HOST = { signing_key: undefined, cosigners: undefined } as const;
 
-/** What stands for the answer of a node that has none: `base_url` is left for the operator. */
+/** Used when the node sends no settings. The operator must fill in `base_url`. */
 export const UNKNOWN: Told = {
   settings: { base_url: '' },
   cas: [{ id: 'default', isDefault: true, key: '', cert: '', root: null }],
@@ -32,10 +32,10 @@ export const UNKNOWN: Told = {
   urls: [],
 };
 
-/** Where the key of the issuance log is on this machine: where no setting has to name it. */
+/** The issuance log key's path on this machine. It is the default, so it needs no setting. */
 export const LOG_KEY_HERE: string = `${CA_FOLDER}/log-key.pem`;
 
-/** Where a CA has its files on this machine. */
+/** The paths of a CA's files on this machine. */
 export function placesHere({ id, isDefault }: Pick<CaPlaces, 'id' | 'isDefault'>): {
   readonly [file in 'key' | 'cert' | 'root']: string;
 } {
@@ -64,13 +64,13 @@ export function joinedConfig({ settings, cas, urls }: Told, way: Way): string {
 ${stringify(table)}`;
 }
 
-/** Where this node listens for the others: on the way to them, at the port that they use. */
+/** The gossip listen address: our address facing the cluster, with the port that peers use. */
 function peerListener({ url, ownAddress }: Way, self: string = url): string {
   const { port, protocol } = new URL(self);
   return withPort(ownAddress, port || (protocol === 'https:' ? '443' : '80'));
 }
 
-/** An address of the host that tells is none of this one. */
+/** Replaces an address that is specific to the other host with this machine's. */
 function onThisHost(told: string, ownAddress: string): string {
   const address = parseListenAddress(told);
   if (address?.kind !== 'tcp' || isWildcard(address.host) || isLoopback(address.host)) return told;

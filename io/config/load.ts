@@ -1,6 +1,6 @@
-// The configuration file on disk: finds it, reads it, hands it to the reader.
-// Invariant: one read of a bounded, regular file; whatever goes wrong comes back as an error that
-// names the file and the fix. Never here: what a key means, writing a file (server/cli/init.ts).
+// Finds the configuration file, reads it and passes it to the parser.
+// Invariant: one read of a bounded, regular file. Every failure is returned as an error that names
+// the file and the fix. Never here: what a key means, writing a file (server/cli/init.ts).
 
 import { FileError, readTextFile } from '../files/operator-file.ts';
 import type { ConfigError } from './error.ts';
@@ -9,11 +9,11 @@ import type { WantedSecrets } from './secret-source.ts';
 import type { Config } from './setting/config.ts';
 import { TRIAL_PORTS } from './starter.ts';
 
-/** Read from the working directory when it is there. */
+/** Read from the working directory if it exists. */
 export const DEFAULT_CONFIG_FILE = 'akamu.toml';
 /**
- * What stands in place of a file that is not there. The default listeners answer this machine only,
- * so nobody else can have it probed; and it may try everything out on ports that need no root.
+ * The configuration used when there is no file. The default listeners accept only local clients, so
+ * validating against loopback is safe. The validation ports do not need root.
  */
 const WITHOUT_FILE = `[server]
 ${TRIAL_PORTS}validation_networks = ["127.0.0.0/8", "::1"]
@@ -24,7 +24,7 @@ export interface LoadedConfig {
   readonly config: Config;
   /** Undefined for the built-in defaults. */
   readonly file: string | undefined;
-  /** What it was read from. Secrets are in it. */
+  /** The source text. It may contain secrets. */
   readonly text: string;
 }
 export type LoadResult =

@@ -1,7 +1,7 @@
-// Where in a TOML text each key and value stands (TOML 1.1). The parser proper gives positions for
-// syntax errors only; this scanner gives them for everything, so that any complaint can point.
-// Invariant: it never throws and always ends, whatever the text; for a valid text it finds every
-// key the parser finds, arrays of tables, dotted, quoted and inline keys included.
+// Finds the position of every key and value in a TOML 1.1 text, so that any error can point at its
+// source. The TOML parser itself reports positions only for syntax errors.
+// Invariant: never throws and always terminates, on any input. In valid TOML it finds every key
+// that the parser finds, including arrays of tables and dotted, quoted and inline keys.
 
 import { parse } from 'smol-toml';
 
@@ -22,16 +22,16 @@ export interface Place {
 }
 
 export interface TomlIndex {
-  /** Indexes may be left in for a single table that stands where an array of them could. */
+  /** Ignores array indexes in `path` where the file has a single table instead of an array. */
   readonly find: (path: Path) => Place | undefined;
-  /** Every key and element, by its path in JSON. */
+  /** Every key and element, by its JSON-encoded path. */
   readonly places: ReadonlyMap<string, Place>;
 }
 
-/** Nesting and dotted keys beyond this have no places; the reader has the parser refuse them. */
+/** Keys nested deeper than this get no position; the reader has the parser reject them. */
 export const MAX_DEPTH: number = 64;
 
-/** The places of all keys of `text`. */
+/** Indexes the positions of all keys in `text`. */
 export function indexToml(text: string): TomlIndex {
   const places = new TomlScanner(text).scan();
   return {
@@ -73,7 +73,7 @@ class TomlScanner {
     }
   }
 
-  /** `[a.b]` or `[[a.b]]`; answers the path of the table it opens. */
+  /** `[a.b]` or `[[a.b]]`. Returns the path of the table that it opens. */
   #header(): Path {
     const isArray = this.#text.startsWith('[[', this.#at);
     this.#at += isArray ? 2 : 1;
@@ -159,7 +159,7 @@ class TomlScanner {
     }
   }
 
-  /** Steps over the closing bracket; at the end of the text everything is closed. */
+  /** Consumes the closing bracket. The end of the text closes everything. */
   #closes(bracket: string): boolean {
     if (this.#at >= this.#text.length) return true;
     if (this.#text[this.#at] !== bracket) return false;
@@ -218,14 +218,14 @@ class TomlScanner {
     if (pattern.test(this.#text)) this.#at = pattern.lastIndex;
   }
 
-  /** The first place wins, and a value's place is filled in by its assignment. */
+  /** The first position wins, but a later assignment fills in the value's position. */
   #record(path: Path, place: Place): void {
     const id = JSON.stringify(path);
     if (!this.#places.has(id)) this.#places.set(id, place);
   }
 }
 
-/** A quoted key's text, by the parser's own rules; as it stands when they refuse it. */
+/** Unquotes a key by the parser's own rules. Returns it unchanged if the parser rejects it. */
 function unquote(raw: string): string {
   if (!raw.startsWith('"') && !raw.startsWith("'")) return raw;
   try {

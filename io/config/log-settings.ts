@@ -1,6 +1,6 @@
-// What must hold within [mtc], and what of it says something that this log does not need: the names of
-// its settings are older than the log.
-// Invariant: a setting that has no effect is told of, and never refused.
+// Constraints and warnings for [mtc]. The section's settings predate this issuance log, so some of
+// them have no effect.
+// Invariant: a setting that has no effect produces a warning, never an error.
 
 import { dirname, join, resolve } from 'node:path';
 import { readTrustAnchorId } from '../../core/issuance-log/trust-anchor.ts';
@@ -10,7 +10,7 @@ import type { Config } from './setting/config.ts';
 import { MTC } from './setting/schema-issuing.ts';
 import type { Violation } from './violation.ts';
 
-/** Object identifiers that begin so are registered elsewhere than with IANA's enterprise numbers. */
+/** Matches absolute OIDs, as opposed to ids relative to IANA's enterprise number arc. */
 const ELSEWHERE = /^[0-2]\./;
 const ID: Path = ['mtc', 'trust_anchor_id'];
 const OWN_NUMBER =
@@ -47,13 +47,13 @@ export function logViolations({ mtc, ca }: Config): readonly Violation[] {
   return found;
 }
 
-/** Where the key of the log is. */
+/** The path of the log's signing key. */
 export function logKeyFile({ mtc, ca }: Pick<Config, 'mtc' | 'ca'>): string {
   const { keyFile } = ca.find(({ isDefault }) => isDefault)!;
   return resolve(mtc.signingKey?.keyFile ?? join(dirname(keyFile), 'log-key.pem'));
 }
 
-/** An id as the log has it; undefined if it cannot be one. */
+/** The id in the log's form; undefined if it is invalid. */
 export function trustAnchorIdOf(text: string): string | undefined {
   const id = readTrustAnchorId(text);
   return id === undefined || ELSEWHERE.test(id) ? undefined : id;

@@ -1,5 +1,5 @@
-// What must hold between the settings of [notices], and of [email_challenge]: a mail has a way, a sender
-// and a reader.
+// Constraints on [notices] and [email_challenge]: sending email needs an SMTP server, a sender and
+// a recipient.
 
 import type { Config } from './setting/config.ts';
 import type { Violation } from './violation.ts';

@@ -1,6 +1,6 @@
-// What a running server does not take from silence. Whoever saves a file on a full disk has an empty
-// one, or the first half; the defaults in the place of the rest would let in whom nobody let in.
-// Invariant: what the file says is done, however open it is.
+// Stops a reload from relaxing access controls by omission. Saving on a full disk can truncate the
+// file, and the defaults for the missing settings could admit clients that were restricted.
+// Invariant: an explicit setting is always applied, however permissive it is.
 
 import { effectiveConfig } from './effective.ts';
 import type { ConfigError } from './error.ts';
@@ -12,15 +12,15 @@ import type { Config } from './setting/config.ts';
 interface Guard {
   readonly key: string;
   readonly section: 'server' | 'attestation' | 'policy';
-  /** Where the file may speak of it. */
+  /** The paths at which the file can set it. */
   readonly paths: (config: Config) => readonly Path[];
   readonly isClosed: (config: Config) => boolean;
-  /** What would follow. */
+  /** The consequence of falling back to the default. */
   readonly message: string;
   readonly open: string;
 }
 
-/** Settings that can change while the server runs and let in more by default than otherwise. */
+/** Reloadable settings whose default is more permissive than a configured value. */
 const GUARDS: readonly Guard[] = [
   {
     key: 'external_account_required',
@@ -63,7 +63,7 @@ const GUARDS: readonly Guard[] = [
   },
 ];
 
-/** Why a running server keeps `current`; empty when it can go on with what was loaded. */
+/** The reasons to reject a reload and keep `current`; empty if `loaded` can be applied. */
 export function openings(current: Config, loaded: LoadedConfig): readonly ConfigError[] {
   const { config, file = 'the built-in defaults', text } = loaded;
   const emptied = withoutSettings(loaded);
@@ -86,7 +86,7 @@ function isSame(left: Config, right: Config): boolean {
   return JSON.stringify(effectiveConfig(left)) === JSON.stringify(effectiveConfig(right));
 }
 
-/** What is wrong with a file that has no settings; undefined for all others. */
+/** The error for a file that contains no settings; otherwise undefined. */
 export function withoutSettings({ file, text }: LoadedConfig): ConfigError | undefined {
   if (file === undefined || /^\s*[^#\s]/m.test(text)) return undefined;
   const fix = 'restore its contents, or create a new file with: akamu init';

@@ -1,6 +1,6 @@
-// From what is wrong with a configuration to where it stands in the text.
-// Invariant: every fault gets a place; what is absent is pointed at through its section. Secrets
-// are not drawn.
+// Maps configuration errors to positions in the text.
+// Invariant: every error gets a position; for a missing key it is that of the section. Excerpts
+// never show secrets.
 
 import { type ConfigError, type Fault, pointAt } from './error.ts';
 import { indexToml, type Path, type Span, type TomlIndex } from './locate.ts';
@@ -23,13 +23,13 @@ export class Places {
     return this.#index.find(path) !== undefined;
   }
 
-  /** Of the settings involved, the first that the text names is the one to change. */
+  /** Blames the first of the settings involved that appears in the file. */
   faultOf({ paths, message, fix }: Violation): Fault {
     const path = paths.find((candidate) => this.has(candidate)) ?? paths[0] ?? [];
     return { path, at: 'value', message, fix };
   }
 
-  /** In the order of the text. */
+  /** Sorted by position in the text. */
   errorsOf(faults: readonly Fault[]): readonly ConfigError[] {
     return faults
       .map((fault) => ({ span: this.#spanOf(fault), fault }))

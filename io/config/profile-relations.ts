@@ -1,5 +1,5 @@
-// What must hold between profiles, and between them and the CAs.
-// Invariant: a client finds one profile under a name, and a CA that can issue for it.
+// Constraints between profiles, and between profiles and CAs.
+// Invariant: each name refers to exactly one profile, and some CA can issue for it.
 // Never here: bounds of a single value (setting/schema-profiles.ts).
 
 import { MTC_PROFILE } from '../../core/contract/profile.ts';
@@ -9,7 +9,7 @@ import type { Config, ProfileConfig } from './setting/config.ts';
 import type { Violation } from './violation.ts';
 
 const DAY_SECS = 86_400;
-/** Whoever has a stolen key can use it for so long; public CAs go no further either. */
+/** A stolen key stays usable this long without revocation. Public CAs allow no more either. */
 const MAX_UNREVOCABLE_SECS = 7 * DAY_SECS;
 
 export interface PlacedProfile {

@@ -1,7 +1,7 @@
-// Reads akamu.toml: text in, a whole configuration or all of its mistakes out.
-// Invariant: either every value has passed its setting and every relation holds, or nothing is
-// returned but errors; each error has its place in the text. Never here: files (load.ts,
-// secret-source.ts), a particular setting (setting/schema.ts).
+// Parses the text of akamu.toml into either a complete configuration or a list of all its errors.
+// Invariant: a configuration is returned only if every value is valid and every constraint holds.
+// Each error has a position in the text.
+// Never here: files (load.ts, secret-source.ts), individual settings (setting/schema.ts).
 
 import { parse, TomlError } from 'smol-toml';
 import { checkValue, isTable, kindOf } from './check.ts';
@@ -26,7 +26,7 @@ import { syntaxFix } from './syntax-fix.ts';
 import { describeUnknownKey } from './unknown-key.ts';
 import type { Violation } from './violation.ts';
 
-/** Characters of a line, from a syntax error on, by which its fix is chosen. */
+/** How many characters after a syntax error are examined to choose a fix. */
 const SHOWN_TO_FIX = 200;
 
 export type ConfigResult =
@@ -79,7 +79,7 @@ function parseToml(text: string): Parsed {
 class SectionReader {
   readonly faults: Fault[] = [];
   readonly externalSecrets: ExternalSecret[] = [];
-  /** External secrets that were not wanted. */
+  /** External secrets that the caller did not request. */
   readonly unread: Path[] = [];
   readonly #wanted: WantedSecrets;
 
@@ -87,7 +87,7 @@ class SectionReader {
     this.#wanted = wanted;
   }
 
-  /** `label` is how messages call the section: `[server]`, or empty at the top. */
+  /** `label` is the section's name in messages: `[server]`, or empty at the top level. */
   section(
     keys: SettingTable,
     table: Readonly<Record<string, unknown>>,
@@ -173,7 +173,7 @@ class SectionReader {
     return this.section(setting.keys, table ?? {}, path, label);
   }
 
-  /** A single table counts as an array of one, as operators of one CA write it. */
+  /** A single table counts as an array of one, so `[ca]` works like `[[ca]]`. */
   #sections(
     key: string,
     setting: Extract<Section, { type: 'sections' }>,
@@ -230,7 +230,7 @@ class SectionReader {
   }
 }
 
-/** A leaf's value as the configuration carries it: maps are maps, so no name is special. */
+/** A leaf's internal value. Tables become Maps, so that no key name is special. */
 function internal(setting: Leaf, value: unknown): unknown {
   return setting.type === 'text-map' && isTable(value) ? new Map(Object.entries(value)) : value;
 }

@@ -1,8 +1,7 @@
-// What must hold between settings that are each right by themselves.
-// Invariant: the built-in defaults satisfy every relation; a relation is a pure function of a whole
-// configuration and names every setting it looked at, the one to change first.
-// Never here: bounds of a single value (setting/schema.ts), what this version cannot do
-// (not-yet.ts).
+// Constraints between settings that are each valid on their own.
+// Invariant: the built-in defaults satisfy every relation. A relation is a pure function of the
+// whole configuration and lists every setting it used, starting with the one to change.
+// Never here: bounds of a single value (setting/schema.ts).
 
 import { issuerNames } from '../../core/acme/persistent-record.ts';
 import { quote } from './error.ts';
@@ -26,7 +25,7 @@ import type { Violation } from './violation.ts';
 type Relation = (config: Config) => readonly Violation[];
 
 const DAYS_PER_YEAR = 365;
-/** A lease must survive a round that fails. */
+/** A lease must survive one failed gossip round. */
 const MIN_ROUNDS_PER_LEASE = 2;
 
 const RELATIONS: readonly Relation[] = [
@@ -204,7 +203,7 @@ function bothRoots(left: Path, right: Path): boolean {
   return left.at(-1) === right.at(-1) && String(left.at(-1)).startsWith('root_');
 }
 
-/** A key may stand with its certificate in one file, as HAProxy and openssl pkcs12 have it. */
+/** A key and its certificate may share a file, as with HAProxy and openssl pkcs12. */
 function bothOfOne(left: Path, right: Path): boolean {
   const isSameSection = left.slice(0, -1).join('.') === right.slice(0, -1).join('.');
   const names = [left.at(-1), right.at(-1)];
@@ -238,7 +237,7 @@ function eabKeys({ server }: Config): readonly Violation[] {
   return [...strangers, ...known];
 }
 
-/** What the records of dns-persist-01 are to name the CA by. */
+/** Checks the issuer names by which dns-persist-01 records identify the CA. */
 function persistentRecords({ server, ca, baseUrl, formerBaseUrls }: Config): readonly Violation[] {
   const identities = ca.find(({ isDefault }) => isDefault)?.caaIdentities ?? [];
   const isNamed = issuerNames(identities, [baseUrl, ...formerBaseUrls]).length > 0;
@@ -299,7 +298,7 @@ function gossip({ gossip: settings, baseUrl, admin }: Config): readonly Violatio
   return [...found, { paths: [['gossip', 'peers', front], ['base_url']], message, fix }];
 }
 
-/** Other nodes have to find the admin listener, and peers are others. */
+/** Other nodes must be able to reach the listener, and a node cannot be its own peer. */
 function reachability(settings: GossipConfig, listenAddr: string): readonly Violation[] {
   const address = parseListenAddress(listenAddr);
   const isKnown = address?.kind === 'tcp' && address.port !== 0;
@@ -331,7 +330,7 @@ function reachability(settings: GossipConfig, listenAddr: string): readonly Viol
   );
 }
 
-/** Peers on other hosts can call neither a loopback address nor "every address". */
+/** Peers on other hosts cannot connect to a loopback or wildcard address. */
 function foreignPeers({ peers, advertiseUrl }: GossipConfig, url: string): readonly Violation[] {
   const hostOf = (text: string): string => new URL(text).hostname.replace(/^\[(.*)\]$/, '$1');
   const foreign = peers.findIndex((peer) => !isLoopback(hostOf(peer)));
@@ -352,7 +351,7 @@ function foreignPeers({ peers, advertiseUrl }: GossipConfig, url: string): reado
   return violation(paths, message, fix);
 }
 
-/** Two settings that are given together or not at all. */
+/** Two settings that must be set together or not at all. */
 function together(
   section: Path,
   left: string,

@@ -37,7 +37,7 @@ export function redact(format: FormatName, value: string): string {
 function redactUrl(text: string): string {
   if (!URL.canParse(text)) return REDACTED;
   const { protocol, username, password, host, pathname, search, hash } = new URL(text);
-  // An unescaped "/", "?" or "#" in a password ends the authority early, so nothing is where it seems.
+  // An unescaped "/", "?" or "#" in a password ends the authority early, so the parse is wrong.
   if (host === '' || `${pathname}${search}${hash}`.includes('@')) return REDACTED;
   // Some mail services use a token as the user name, alone or also as the password.
   const isToken = username === password || (password === '' && protocol.startsWith('smtp'));

@@ -1,7 +1,7 @@
-// What the configurations of all nodes of a cluster have in common, for one that is to join them:
-// what differs from the defaults, by its TOML names.
-// Invariant: what belongs to one host (files, its peers, where it listens for them) is no part of it;
-// it may hold secrets, so it is for holders of the CA's key alone.
+// The settings that all nodes of a cluster share, as sent to a joining node: those that differ from
+// the defaults, under their TOML names.
+// Invariant: host-specific settings (files, peers, the gossip listener) are excluded. The result
+// may contain secrets, so only holders of the CA key may receive it.
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -14,22 +14,22 @@ import type { FormatName } from './setting/format.ts';
 import { SCHEMA } from './setting/schema.ts';
 import { fieldName, isSection, type Leaf, type SettingTable } from './setting/setting.ts';
 
-/** Where one CA has its files on the host that tells. */
+/** The paths of one CA's files on the responding host. */
 export type CaPlaces = {
   readonly id: string;
   readonly isDefault: boolean;
   readonly key: string;
   readonly cert: string;
-  /** Null when it has none of its own. */
+  /** Null if the CA has no separate root. */
   readonly root: string | null;
 };
 
 export type SharedSettings = {
   readonly settings: JsonObject;
   readonly cas: readonly CaPlaces[];
-  /** Where the key of the issuance log is; absent where there is none, and from older versions. */
+  /** The path of the issuance log's key. Absent if there is none, and from legacy peers. */
   readonly logKey?: string;
-  /** Its listener has a certificate that operators gave it. */
+  /** Whether its listener uses an operator-supplied TLS certificate. */
   readonly hasOwnTls: boolean;
 };
 
@@ -37,7 +37,7 @@ const SHARED: readonly string[] = [
   ...['base_url', 'former_base_urls', 'ca', 'server', 'tls', 'gossip'],
   ...['mtc', 'profiles', 'policy', 'email_challenge', 'notices'],
 ];
-/** Settings of these formats belong to a host; the listeners for clients are all alike. */
+/** Settings with these formats are host-specific, except for the client listeners. */
 const OF_A_HOST: ReadonlySet<FormatName> = new Set(['path', 'peer-url', 'listen-address']);
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -50,7 +50,7 @@ export function sharedSettings(config: Config): SharedSettings {
   const listeners = { listen_addr: config.listenAddr, ca_listen_addr: config.caListenAddr };
   let settings = {
     ...Object.fromEntries(Object.entries(listeners).filter(([, value]) => value !== undefined)),
-    // Clients have to find the same address wherever they ask, whatever the default becomes.
+    // Always sent: clients must see the same URL on every node, even if the default changes.
     base_url: config.baseUrl,
     ...section(Object.fromEntries(shared), fields, usual),
   } as JsonObject;
@@ -80,7 +80,7 @@ function section(keys: SettingTable, fields: Fields, usual: Fields): JsonObject 
     if (value instanceof Map) {
       shown[key] = Object.fromEntries([...value].map(([name, each]) => [name, inside(each, {})]));
     } else if (Array.isArray(value)) {
-      // Which of several is which must be said, whatever a single one is called.
+      // With several entries, always send `id` and `is_default`, even if they are the defaults.
       const [first] = ordinary as readonly object[];
       const like = value.length === 1 ? first : { ...first, id: undefined, isDefault: undefined };
       shown[key] = value.map((each) => inside(each, like));

@@ -1,7 +1,7 @@
-// The short configuration that `akamu init` writes from a few answers: what differs from the
-// defaults, and a few commented lines that are asked for next.
-// Invariant: the server takes it as written and gives no warning, and takes it with every commented
-// setting switched on. Settings are commented as `#key`, words as `# word`.
+// Builds the short configuration that `akamu init` writes from a few answers: the settings that
+// differ from the defaults, plus a few commonly needed ones, commented out.
+// Invariant: the file loads without warnings, and still loads with every setting uncommented.
+// Settings are commented out as `#key`, and prose is written as `# text`.
 
 import { isLoopbackHost } from '../validate/own-addresses.ts';
 
@@ -12,14 +12,14 @@ export interface Answers {
   readonly organization: string;
   /** In CIDR notation. */
   readonly networks: readonly string[];
-  /** Every address of the machine: `0.0.0.0` or `::`. */
+  /** The wildcard address: `0.0.0.0` or `::`. */
   readonly everywhere: string;
 }
 
-/** Ports that need no root. 80 stays free for the machine's own clients, which http-01 asks there. */
+/** Unprivileged ports. Port 80 stays free so that local clients can answer http-01 on it. */
 const ACME_PORT = 8443;
 const PLAIN_PORT = 8080;
-/** Ports of validation for a trial on one machine, where nobody needs to be root. */
+/** Unprivileged validation ports, for trying Akamu on a single machine. */
 export const TRIAL_PORTS = 'http_validation_port = 5002\ntls_alpn_validation_port = 5001\n';
 
 export function starterConfig(answers: Answers): string {

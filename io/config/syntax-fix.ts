@@ -1,5 +1,5 @@
-// What to do about a syntax error: the parser says what is wrong, this says how to mend it.
-// Invariant: every message gets an answer.
+// Suggests a fix for a TOML syntax error; the parser only reports what is wrong.
+// Invariant: every message gets a suggestion.
 
 const FIXES: readonly (readonly [RegExp, string])[] = [
   [/redefine/, 'remove one of the two definitions; for several CAs, use [[ca]]'],
@@ -18,7 +18,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   [/control characters/, 'add the closing quote, or remove the invisible character'],
 ];
 
-/** What web pages and word processors write in place of a plain character. */
+/** Characters that web pages and word processors substitute for plain ASCII. */
 const LOOKALIKES: readonly (readonly [RegExp, what: string, instead: string])[] = [
   [/[\u00a0\u2000-\u200a\u202f\u3000]/, 'replace the no-break space', ' with a regular space'],
   [/[\u00ad\u200b-\u200f\u2060\ufeff]/, 'remove the invisible character', ''],
@@ -28,11 +28,11 @@ const LOOKALIKES: readonly (readonly [RegExp, what: string, instead: string])[] 
   [/[\uff01-\uff5e]/, 'replace the full-width character', ' with its ASCII equivalent'],
 ];
 
-/** `rest`: the line from the place of the error on. */
+/** `rest` is the remainder of the line, starting at the error. */
 export function syntaxFix(message: string, rest: string): string {
   if (rest.startsWith('```')) return 'remove the ``` lines (Markdown code fences)';
   const isText = /unfinished string/.test(message);
-  // Within quotes these characters are as good as others, but for the one that was to end them.
+  // Inside a string these characters are legal, so only a curly closing quote is suspect.
   const suspect = isText ? rest.replace(/[^\u2018-\u201f]/g, '') : /^[^"'#]*/.exec(rest)![0];
   const lookalike = LOOKALIKES.find(([pattern]) => pattern.test(suspect));
   if (lookalike !== undefined) {

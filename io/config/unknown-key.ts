@@ -1,12 +1,12 @@
-// The answer to a key that akamu.toml does not have: the key that was probably meant, the section
-// where it belongs, or what became of it. Invariant: it always ends in something to do.
+// Explains an unknown key in akamu.toml: the key that was probably meant, the section where it
+// belongs, or why it is not needed. Invariant: there is always a suggested action.
 
 import { nearest } from '../../core/lib/suggest.ts';
 import { quote } from './error.ts';
 import { SCHEMA } from './setting/schema.ts';
 import { isSection, type SettingTable } from './setting/setting.ts';
 
-/** Keys that operators of Akamu's namesake may bring along, and why they are not needed here. */
+/** Keys from the other project named Akamu, and why they are not needed here. */
 const ELSEWHERE: Readonly<Record<string, string>> = {
   hash_alg: 'remove it: the hash algorithm is determined by key_type',
   log_path: 'remove it: the issuance log is kept in the database',

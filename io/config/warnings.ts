@@ -1,7 +1,7 @@
-// Settings that are each right and fit together, and still do not say the same thing. Something
-// that Akamu cannot see may make them right, such as a proxy in front, so they are no mistakes.
-// Invariant: built-in defaults give no warning, and none is about settings that the file leaves
-// out. Never here: what must hold (relations.ts).
+// Warnings about settings that are valid but look inconsistent. They are not errors, because
+// something that Akamu cannot see, such as a reverse proxy, may make them correct.
+// Invariant: the built-in defaults produce no warning, and neither does a setting that the file
+// omits. Never here: hard constraints (relations.ts).
 
 import { caUrl } from '../../core/contract/ca-paths.ts';
 import { parseNetwork } from '../../core/contract/ip-network.ts';
@@ -30,7 +30,7 @@ const WARNINGS: readonly ((config: Config) => readonly Violation[])[] = [
   profileWarnings,
 ];
 
-/** In the order of the file; looks at the certificates of the CAs that are there. */
+/** The warnings in file order. Reads the CA certificates that exist. */
 export function warningsOf(loaded: LoadedConfig): readonly ConfigError[] {
   const emptied = withoutSettings(loaded);
   if (emptied !== undefined) return [emptied];
@@ -68,7 +68,7 @@ function wayToServer(config: Config): readonly Violation[] {
   return [{ paths: [['base_url'], ['listen_addr']], message, fix }];
 }
 
-/** A list on another host may be a copy that somebody keeps there. */
+/** Checks CRL URLs on this host. A URL on another host may be a mirror. */
 function revocationLists(config: Config): readonly Violation[] {
   const base = new URL(config.baseUrl);
   return config.ca.flatMap((ca, index) => {
@@ -95,7 +95,7 @@ function crlComplaint(
   return portComplaint(config, 'crl_url', url);
 }
 
-/** Whether this node serves at the port of an address that names its host. */
+/** Warns if a URL names this host but a port that this node does not serve. */
 function portComplaint(
   config: Config,
   setting: 'crl_url' | 'ocsp_url',
@@ -116,7 +116,7 @@ function portComplaint(
   return { message, fix: `${set}, unless you use a proxy or port forwarding` };
 }
 
-/** One on another host may be somebody else's. */
+/** Checks OCSP URLs on this host. A URL on another host may be an external responder. */
 function ocspResponders(config: Config): readonly Violation[] {
   return config.ca.flatMap(({ id, ocspUrl }, index) => {
     if (ocspUrl === undefined) return [];
@@ -180,7 +180,7 @@ function networks({ server }: Config): readonly Violation[] {
   );
 }
 
-/** Whoever speaks TLS in place of Akamu decides what is reached where. */
+/** If a proxy terminates TLS, it decides which URLs reach which listener. */
 function isBehindProxy({ listenAddr, baseUrl, tls }: Config): boolean {
   const isSocket = parseListenAddress(listenAddr)?.kind === 'unix';
   return isSocket || (!tls.enabled && baseUrl.startsWith('https:'));

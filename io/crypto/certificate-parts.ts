@@ -1,6 +1,6 @@
-// The parts of a certificate (RFC 5280 §4.1) that node:crypto does not tell byte for byte: issuer,
-// subject and extensions.
-// Invariant: no extension stands twice.
+// Extracts the parts of a certificate (RFC 5280 §4.1) that node:crypto does not expose as raw
+// bytes: issuer, subject and extensions.
+// Invariant: duplicate extensions are rejected.
 
 import { contextTag, TAG } from './der.ts';
 import {

@@ -1,7 +1,7 @@
-// Strict reading of DER (ITU-T X.690 §8, §10, §11). Untrusted bytes come in here.
-// Invariant: nothing but DER is accepted: lengths definite and minimal, tags below 31, integers
-// minimal, unused bits zero, times whole seconds. The one exception is the order of a SET OF,
-// which only `isDer` tells.
+// A strict DER parser (ITU-T X.690 §8, §10, §11) for untrusted input.
+// Invariant: only DER is accepted: definite and minimal lengths, tags below 31, minimal integers,
+// unused bits set to zero, times in whole seconds. The one exception is the order of a SET OF,
+// which only `isDer` checks.
 
 import { fromUtf8 } from '../../core/lib/bytes.ts';
 import { parseTime } from '../../core/lib/time.ts';
@@ -32,13 +32,13 @@ export function readDer(bytes: Uint8Array, tag: number, what: string): DerValue 
   return value;
 }
 
-/** Reads values one after the other, of the content of a constructed value or of plain bytes. */
+/** Reads consecutive values from a constructed value's content or from plain bytes. */
 export class DerReader {
   readonly #bytes: Uint8Array;
   readonly #what: string;
   #offset = 0;
 
-  /** `what` names the whole in messages, such as "the CSR". */
+  /** `what` names the input in error messages, such as "the CSR". */
   constructor(bytes: Uint8Array, what: string) {
     this.#bytes = bytes;
     this.#what = what;
@@ -78,7 +78,7 @@ export class DerReader {
     return { tag, content: bytes.subarray(contentStart, end), bytes: bytes.subarray(start, end) };
   }
 
-  /** Throws when something is left. */
+  /** Throws if any input remains. */
   end(): void {
     if (!this.done) {
       throw new DerError(`${this.#what} has ${this.#bytes.length - this.#offset} trailing bytes`);
@@ -195,8 +195,8 @@ export function timeOf(value: DerValue, what: string): number {
 }
 
 /**
- * Whether all of it is DER; `depth` bounds the nesting. Throws a DerError where a value cannot be
- * read at all; false is a SET OF in the wrong order, which the reader alone lets pass.
+ * Whether all of the input is DER; `depth` bounds the nesting. Throws a DerError if a value cannot
+ * be parsed. Returns false for an unsorted SET OF, which the reader itself accepts.
  */
 export function isDer(bytes: Uint8Array, depth = 24): boolean {
   if (depth === 0) throw new DerError('the value is nested too deeply');
@@ -226,7 +226,7 @@ const ALPHABETS: ReadonlyMap<number, RegExp> = new Map([
   [TAG.teletexString, /^[\0-\xff]*$/],
 ]);
 
-/** Of the universal types SEQUENCE and SET are constructed, and in DER only they are. */
+/** In DER, SEQUENCE and SET are the only universal types that are constructed. */
 function checkTag(tag: number, what: string): void {
   if ((tag & 0x1f) === 0x1f) throw new DerError(`${what} has a tag number above 30`);
   const isUniversal = (tag & 0xc0) === 0;

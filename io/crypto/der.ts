@@ -1,6 +1,6 @@
-// DER, the one encoding of ASN.1 with exactly one form for each value (ITU-T X.690 §8, §10, §11):
-// the encoders. Reading is in der-reader.ts.
-// Invariant: what is encoded here, der-reader.ts reads, and encoded again it is the same bytes.
+// Encoders for DER, the ASN.1 encoding with exactly one form for each value (ITU-T X.690 §8, §10,
+// §11). The parser is in der-reader.ts.
+// Invariant: der-reader.ts can parse everything encoded here, and re-encoding gives the same bytes.
 
 import { concatBytes, fromHex, toUtf8 } from '../../core/lib/bytes.ts';
 import { formatTime } from '../../core/lib/time.ts';
@@ -33,7 +33,7 @@ export function contextTag(number: number, form: 'constructed' | 'primitive'): n
   return (form === 'constructed' ? 0xa0 : 0x80) | number;
 }
 
-/** A value of any tag whose content is the parts one after the other. */
+/** A value of any tag whose content is the concatenated parts. */
 export function encode(tag: number, ...parts: readonly Uint8Array[]): Uint8Array {
   let length = 0;
   for (const part of parts) length += part.length;
@@ -118,7 +118,7 @@ export function objectIdentifier(dotted: string): Uint8Array {
   return encode(TAG.objectIdentifier, concatBytes(...arcs.map(base128)));
 }
 
-/** A character string; the caller vouches that the characters fit the tag's alphabet. */
+/** A character string. The caller must ensure that the characters fit the tag's alphabet. */
 export function characterString(tag: number, text: string): Uint8Array {
   return encode(tag, toUtf8(text));
 }
@@ -132,7 +132,7 @@ export function time(unixMs: number): Uint8Array {
     : characterString(TAG.generalizedTime, digits);
 }
 
-/** GeneralizedTime whatever the year (OCSP, RFC 6960 §4.2.1, wants it so). */
+/** GeneralizedTime for any year, as OCSP requires (RFC 6960 §4.2.1). */
 export function generalizedTime(unixMs: number): Uint8Array {
   return characterString(TAG.generalizedTime, timeDigits(unixMs));
 }

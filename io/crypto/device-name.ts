@@ -1,6 +1,6 @@
-// Names of devices as certificates and requests have them: an otherName of the subjectAltName that is a
+// Device names in certificates and CSRs: a subjectAltName otherName that holds a
 // PermanentIdentifier (RFC 4043 §2) or a HardwareModuleName (RFC 4108 §5).
-// Invariant: a name that is read is written as the same bytes.
+// Invariant: parsing a name and encoding it again gives the same bytes.
 
 import { type DeviceName, partsOf, readDevice } from '../../core/contract/device.ts';
 import { fromUtf8, toUtf8 } from '../../core/lib/bytes.ts';

@@ -1,7 +1,7 @@
-// Reading a client's account key: a JSON Web Key (RFC 7517; RFC 7518 §6.2–6.3, RFC 8037 §2,
-// RFC 9964 §3) into its required members and its SubjectPublicKeyInfo (RFC 5280 §4.1.2.7).
-// Invariant: one key has one accepted JWK, character for character, hence one thumbprint; every
-// account id rests on that. So encodings are canonical or refused, never repaired.
+// Parses a client's account key, a JSON Web Key (RFC 7517; RFC 7518 §6.2–6.3, RFC 8037 §2, RFC 9964
+// §3), into its required members and its SubjectPublicKeyInfo (RFC 5280 §4.1.2.7).
+// Invariant: each key has exactly one accepted JWK and so one thumbprint, which account ids depend
+// on. Non-canonical encodings are therefore rejected, never repaired.
 // Never here: whether an elliptic curve point is on its curve (OpenSSL checks that on import).
 
 import { ed25519 } from '@noble/curves/ed25519.js';
@@ -40,14 +40,14 @@ const ED25519 = '1.3.101.112';
 
 /** RSA modulus sizes that are accepted, in bits. */
 const RSA_BITS = { min: 2048, max: 8192 } as const;
-/** The range of the Baseline Requirements (§6.1.6) starts here. */
+/** The lower end of the range in the Baseline Requirements (§6.1.6). */
 const MIN_EXPONENT = 65537n;
-/** It ends at 2^256, but OpenSSL verifies with large moduli only below this. */
+/** That range ends at 2^256, but with large moduli OpenSSL accepts only exponents below this. */
 const EXPONENT_LIMIT = 1n << 64n;
 
 type Reader = (members: { readonly [name: string]: string }) => Reading<KeyMaterial>;
 
-/** Key type -> its required members (RFC 7638 §3.2, in its order) and what reads them. */
+/** Key type -> its required members (in RFC 7638 §3.2 order) and its parser. */
 const FAMILIES: { readonly [kty: string]: { required: readonly string[]; read: Reader } } = {
   EC: { required: ['crv', 'kty', 'x', 'y'], read: readEc },
   RSA: { required: ['e', 'kty', 'n'], read: readRsa },
@@ -55,7 +55,7 @@ const FAMILIES: { readonly [kty: string]: { required: readonly string[]; read: R
   AKP: { required: ['alg', 'kty', 'pub'], read: readAkp },
 };
 
-/** Reads a JWK of any supported kind. The reason of a refusal is a sentence for the client. */
+/** Parses a JWK of any supported type. A rejection's reason is a sentence for the client. */
 export function readJwk(input: unknown): Reading<KeyMaterial> {
   if (!isJsonObject(input)) {
     return bad('the key is not a JSON object');
@@ -135,7 +135,7 @@ function readAkp(jwk: Jwk): Reading<KeyMaterial> {
   return good(jwk, sequence(sequence(objectIdentifier(oid)), bitString(bytes)));
 }
 
-/** A point of the curve in its only encoding, and not one of the few under which anything verifies. */
+/** Whether this is a canonically encoded curve point that does not have small order. */
 export function isSoundEd25519(bytes: Uint8Array): boolean {
   try {
     return !ed25519.Point.fromBytes(bytes, false).isSmallOrder();

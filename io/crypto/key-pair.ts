@@ -1,7 +1,7 @@
-// New key pairs whose objects may be asked anything, in whatever moment.
-// Node.js 20 can hang for good when a key that it has just generated tells of itself (as a JWK, or
-// its details): collecting the finished generation takes the lock that the telling holds. So a key
-// is written and read again at once, and nothing shares its lock.
+// Generates key pairs that are safe to inspect and export at any time.
+// Node.js 20 can deadlock when a freshly generated key is exported as a JWK or asked for its
+// details: garbage-collecting the generation job takes the lock that the export holds. So each key
+// is serialized and imported again immediately, which gives it a lock of its own.
 
 import {
   createPrivateKey,
@@ -24,7 +24,7 @@ export function newKeyPair(
   family: KeyFamily,
   options: KeyPairOptions = {},
 ): KeyPairKeyObjectResult {
-  // Node's types want one call for each family; what counts here is the same for all.
+  // Node's types have one overload per family, but the options used here are common to all.
   const made = generateKeyPairSync(family as 'ec', {
     ...(options as { namedCurve: string }),
     publicKeyEncoding: { type: 'spki', format: 'der' },

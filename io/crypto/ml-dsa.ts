@@ -1,7 +1,7 @@
-// ML-DSA (FIPS 204): signatures are verified by Node's own where it has it (OpenSSL 3.5, since Node
-// 24), which takes a tenth of the time, and by noble elsewhere.
-// Invariant: both give the same verdict. Keys are made and messages signed by noble everywhere: Node
-// has no way to sign one message the same every time.
+// ML-DSA (FIPS 204). Signatures are verified by node:crypto where it supports ML-DSA (OpenSSL 3.5,
+// since Node 24), which is ten times faster, and by noble elsewhere.
+// Invariant: both give the same result. Key generation and signing always use noble, because Node
+// cannot sign deterministically.
 
 import { createHash, createPublicKey, type JsonWebKeyInput, verify } from 'node:crypto';
 import { ml_dsa44, ml_dsa65, ml_dsa87 } from '@noble/post-quantum/ml-dsa.js';
@@ -27,7 +27,7 @@ type Verify = (
 export const verifyByNoble: Verify = (kind, publicKey, data, signature) => {
   return ML_DSA[kind].verify(signature, data, publicKey);
 };
-/** Undefined where Node, or the OpenSSL it was built with, does not have it. */
+/** Undefined if Node, or the OpenSSL it was built with, lacks ML-DSA. */
 export const verifyByNode: Verify | undefined = findVerify();
 const verifyQuickly = verifyByNode ?? verifyByNoble;
 

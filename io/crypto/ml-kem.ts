@@ -1,6 +1,6 @@
-// ML-KEM-768 (FIPS 203): Node's own where it has it (OpenSSL 3.5, since Node 24), which takes a
-// twentieth of the time, and noble elsewhere.
-// Invariant: a seed is the same key in both, and each opens what the other sealed to it.
+// ML-KEM-768 (FIPS 203). Uses node:crypto where it supports ML-KEM (OpenSSL 3.5, since Node 24),
+// which is twenty times faster, and noble elsewhere.
+// Invariant: both derive the same key from a seed, and each decapsulates the other's ciphertexts.
 
 import * as crypto from 'node:crypto';
 import { ml_kem768 } from '@noble/post-quantum/ml-kem.js';
@@ -14,14 +14,14 @@ import {
   sequence,
 } from './der.ts';
 
-/** Public keys are raw. A secret key is what `keygen` made of a seed d‖z, in a form of its own. */
+/** Public keys are raw. Secret keys are opaque; `keygen` derives them from a seed d‖z. */
 export interface Kem {
   keygen(seed: Uint8Array): { publicKey: Uint8Array; secretKey: Uint8Array };
   encapsulate(publicKey: Uint8Array): { cipherText: Uint8Array; sharedSecret: Uint8Array };
   decapsulate(cipherText: Uint8Array, secretKey: Uint8Array): Uint8Array;
 }
 
-/** What `node:crypto` has since Node 24.7; its types here are those of the oldest Node we run on. */
+/** Added to `node:crypto` in Node 24.7. Declared here because we build with older Node types. */
 interface NodeFunctions {
   encapsulate(key: crypto.KeyObject): { ciphertext: Uint8Array; sharedKey: Uint8Array };
   decapsulate(key: crypto.KeyObject, ciphertext: Uint8Array): Uint8Array;
@@ -33,7 +33,7 @@ export const KEM_PUBLIC_BYTES = 1184;
 export const KEM_SEED_BYTES = 64;
 
 export const nobleKem: Kem = ml_kem768;
-/** Undefined where Node, or the OpenSSL it was built with, does not have it. */
+/** Undefined if Node, or the OpenSSL it was built with, lacks ML-KEM. */
 export const nodeKem: Kem | undefined = findNodeKem();
 export const mlKem768: Kem = nodeKem ?? nobleKem;
 
@@ -55,7 +55,7 @@ function findNodeKem(): Kem | undefined {
 }
 
 function makeNodeKem({ encapsulate, decapsulate }: NodeFunctions): Kem {
-  // To import a key takes longer than to use it, and each is used for many messages.
+  // Importing a key takes longer than using it, and each key is used for many messages.
   const imported = new WeakMap<Uint8Array, crypto.KeyObject>();
   const keyOf = (bytes: Uint8Array, read: typeof readPublicKey): crypto.KeyObject => {
     const key = imported.get(bytes) ?? read(bytes);

@@ -1,6 +1,6 @@
-// The core's pure functions as production has them: node:crypto (OpenSSL) and noble.
-// Invariant: every function depends on its arguments only; caches save time, nothing else.
-// Never here: signing, key generation, randomness, X.509 (handed in by the product).
+// The production implementation of the core's primitives, on node:crypto (OpenSSL) and noble.
+// Invariant: every function depends only on its arguments; caches affect speed only.
+// Never here: signing, key generation, randomness, X.509 (injected by the server).
 
 import { hash } from 'node:crypto';
 import type { KeyFacts, Primitives } from '../../core/contract/primitives.ts';
@@ -11,11 +11,11 @@ import { PublicKeyCache } from './public-key-cache.ts';
 import { seal, unseal } from './sealing.ts';
 import { verifySignature } from './signature.ts';
 
-/** What the product adds: X.509, attestations, and its opinion of weak keys if it has one. */
+/** The functions that the server injects: X.509, attestation and an optional weak-key check. */
 export interface X509Functions extends Pick<Primitives, 'readCsr' | 'readCertificate'> {
-  /** Absent: no device can vouch for anything. */
+  /** If absent, no device attestation is accepted. */
   readonly readAttestation?: Primitives['readAttestation'];
-  /** Judges a DER SubjectPublicKeyInfo: known weak keys, small factors. */
+  /** Checks a DER SubjectPublicKeyInfo for known weak keys and small factors. */
   readonly judgeSpki?: (spki: Uint8Array) => Reading<unknown>;
 }
 
@@ -61,15 +61,15 @@ export function sha256(data: Uint8Array | string): Uint8Array {
   return bytesOf(hash('sha256', data, 'binary'));
 }
 
-/** Bytes of the blocks that each hash works on (FIPS 180-4 §1). */
+/** Each hash's block size in bytes (FIPS 180-4 §1). */
 const BLOCK_BYTES = { sha256: 64, sha384: 128, sha512: 128 } as const;
 
-/** Where MACs are computed, one after the other: longer messages get room of their own. */
+/** A scratch buffer reused for every MAC. Longer messages get their own. */
 const ROOM: Buffer = Buffer.alloc(4_096);
 
 /**
- * RFC 2104 §2, of two one-shot hashes: half the time that an Hmac object takes, and nothing for the
- * garbage collector to finalize. Every request has two, for its nonce and for the next one.
+ * HMAC (RFC 2104 §2) from two one-shot hashes: twice as fast as an Hmac object, with nothing for
+ * the garbage collector to finalize. Every request needs two, for its nonce and the next one.
  */
 function hmac(
   algorithm: keyof typeof BLOCK_BYTES,
@@ -94,7 +94,7 @@ function pad(room: Buffer, block: number, key: Uint8Array, byte: number): void {
   for (let i = 0; i < key.length; i++) room[i] = key[i]! ^ byte;
 }
 
-/** Digests come as text: Node allocates a Buffer outside the heap, and to free it costs as much. */
+/** Digests are taken as strings, because an off-heap Buffer is costly to allocate and free. */
 function bytesOf(latin1: string): Uint8Array {
   const bytes = new Uint8Array(latin1.length);
   for (let i = 0; i < bytes.length; i++) bytes[i] = latin1.charCodeAt(i);

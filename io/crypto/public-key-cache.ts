@@ -1,12 +1,12 @@
-// Public keys in the form OpenSSL verifies with, by their JWK: importing one costs as much as
-// verifying a signature, and an account signs many requests.
-// Invariant: bounded; an entry depends on nothing but the JWK it is found by, so forgetting one
-// costs time only. Never here: keys that OpenSSL 3.0 does not know (ML-DSA), private keys.
+// Caches imported OpenSSL public keys by JWK. Importing a key costs as much as verifying a
+// signature, and an account signs many requests.
+// Invariant: the cache is bounded, and an entry depends only on its JWK, so eviction costs only
+// time. Never here: keys that OpenSSL 3.0 does not support (ML-DSA), private keys.
 
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import type { Jwk } from '../../core/contract/primitives.ts';
 
-/** Keys kept, about 2 KiB each: two generations of half of this, least recently used out first. */
+/** The capacity, at about 2 KiB per key. Two generations of half this size approximate LRU. */
 export const CACHED_KEYS = 8192;
 
 export class PublicKeyCache {

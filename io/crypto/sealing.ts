@@ -1,7 +1,7 @@
-// Secrets that stand in records: AES-256-GCM (NIST SP 800-38D) under a synthetic nonce, which is a
-// MAC over what is sealed, so that equal contents have equal sealings on every node and no two
-// contents share a nonce (the idea of RFC 5297 and RFC 8452). Layout: nonce, ciphertext, tag.
-// Invariant: a function of its arguments; what does not open under key and context gives nothing.
+// Encrypts the secrets stored in records, with AES-256-GCM (NIST SP 800-38D) and a synthetic nonce
+// as in RFC 5297 and RFC 8452. The nonce is a MAC of the content, so every node produces the same
+// ciphertext and different contents never share a nonce. Layout: nonce, ciphertext, tag.
+// Invariant: deterministic; a wrong key or context yields no plaintext.
 
 import { createCipheriv, createDecipheriv, createHmac, timingSafeEqual } from 'node:crypto';
 
@@ -9,7 +9,7 @@ const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const CIPHER = 'aes-256-gcm';
 
-/** Seals for a context, without which it cannot be opened. `key`: 32 bytes. */
+/** Encrypts `content`, bound to a context that is needed to decrypt it. `key` is 32 bytes. */
 export function seal(key: Uint8Array, context: string, content: Uint8Array): Uint8Array {
   const nonce = nonceOf(key, context, content);
   const cipher = createCipheriv(CIPHER, subkey(key, 'encryption'), nonce);
@@ -18,7 +18,7 @@ export function seal(key: Uint8Array, context: string, content: Uint8Array): Uin
   return new Uint8Array(Buffer.concat(parts));
 }
 
-/** What was sealed, or undefined when key, context or a single bit is another. */
+/** The plaintext, or undefined if the key, the context or any bit of the input is wrong. */
 export function unseal(
   key: Uint8Array,
   context: string,
@@ -34,7 +34,7 @@ export function unseal(
     const content = new Uint8Array(Buffer.concat([body, decipher.final()]));
     return timingSafeEqual(nonce, nonceOf(key, context, content)) ? content : undefined;
   } catch {
-    // The tag does not fit.
+    // The authentication tag does not match.
     return undefined;
   }
 }

@@ -15,7 +15,7 @@ import type { PublicKeyCache } from './public-key-cache.ts';
 
 /** PS256: the salt is as long as the hash (RFC 7518 §3.5), MGF1 uses the same hash. */
 const PSS = { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: 32 } as const;
-/** RFC 7518 §3.4: r and s one after the other, each as long as the curve's order. */
+/** RFC 7518 §3.4: r and s concatenated, each as long as the curve's order. */
 const RAW = { dsaEncoding: 'ieee-p1363' } as const;
 
 /** True when `signature` is good; false also when `alg` is unknown or does not fit the key. */

@@ -1,12 +1,12 @@
-// The name of a certificate's owner, part by part, in whatever string types it was written.
-// Invariant: reading it leaves node:tls whole. Never here: names that are made
-// (server/x509/name.ts).
+// Reads a certificate's subject attribute by attribute, whatever string types it uses.
+// Invariant: reading never leaves node:tls partly loaded.
+// Never here: building names (server/x509/name.ts).
 
 import type { X509Certificate } from 'node:crypto';
-// `toLegacyObject` loads a part of it; what comes to it first that way never gets the rest.
+// Import it first: `toLegacyObject` loads only part of node:tls, and the rest then never loads.
 import 'node:tls';
 
-/** By types, such as CN; one that is there several times has a list. */
+/** Attributes by type, such as CN. A repeated attribute has a list of values. */
 export function subjectParts(
   certificate: X509Certificate,
 ): Readonly<Record<string, string | readonly string[] | undefined>> {

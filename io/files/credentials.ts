@@ -1,7 +1,7 @@
-// Certificates and keys as operators have them: PEM or DER, with text around, joined, repeated, keys
-// and certificates in one file. What comes out is plain PEM, which every program takes.
-// Invariant: a file is taken with all that is wanted of it, or refused with its name and, where it
-// can be converted, the command that does it.
+// Reads certificates and keys in the forms that operators have: PEM or DER, with surrounding text,
+// concatenated, duplicated, or mixed in one file. The result is plain PEM.
+// Invariant: either everything wanted is read from the file, or it is rejected with its name and,
+// if it can be converted, the command to do so.
 
 import { equalBytes } from '../../core/lib/bytes.ts';
 import { shellWord } from '../printable.ts';
@@ -15,10 +15,10 @@ interface Item extends Known {
   readonly der: Uint8Array;
 }
 
-/** How a file of another kind becomes one that is taken. */
+/** Builds the command that converts a file to a supported format. */
 type Conversion = (file: string, target: string, isPem: boolean) => string;
 
-/** What is not taken, as the end of a sentence, and what to do. */
+/** Unsupported formats, each with the end of the error sentence and its conversion. */
 const REFUSED: ReadonlyMap<DerKind, readonly [complaint: string, conversion: Conversion]> = new Map<
   DerKind,
   [string, Conversion]
@@ -66,7 +66,7 @@ const REFUSED: ReadonlyMap<DerKind, readonly [complaint: string, conversion: Con
   ['request', ['contains a CSR', () => 'use the certificate that was issued for it']],
 ]);
 
-/** PEM of all certificates and revocation lists in a file, each once. Throws FileError. */
+/** All certificates and CRLs in a file as PEM, without duplicates. Throws FileError. */
 export function readCertificates(file: string): string {
   const items = itemsIn(file, 'certificate');
   return items
@@ -82,7 +82,7 @@ export function readPrivateKey(file: string): string {
   return toPem(label, der);
 }
 
-/** All that is known in a file. What is wanted is among it. */
+/** All recognized items in a file, including at least one of the wanted kind. */
 function itemsIn(file: string, wanted: Wanted): readonly Item[] {
   const bytes = readFileBytes(file);
   // Notes between the blocks may be in any encoding.
@@ -107,11 +107,11 @@ function itemsIn(file: string, wanted: Wanted): readonly Item[] {
 
 function itemOf({ label, der, encrypted }: PemBlock): readonly Item[] {
   if (encrypted) return [{ kind: 'encrypted key', label, der }];
-  // OpenSSL's "TRUSTED CERTIFICATE" has settings of its own behind the certificate.
+  // OpenSSL's "TRUSTED CERTIFICATE" appends trust settings to the certificate.
   const value = label.startsWith('TRUSTED') ? valuesIn(der)[0]! : der;
   const known = knownItem(value);
   if (known.length > 0) return known;
-  // What has the right label is left to those who can say what is wrong with it.
+  // Pass on an unrecognized block with the right label, so that its parser can report the error.
   if (label === 'CERTIFICATE') return [{ kind: 'certificate', label, der }];
   return label.endsWith('PRIVATE KEY') ? [{ kind: 'private key', label, der }] : [];
 }

@@ -1,5 +1,5 @@
-// What a DER structure is, known by its outline: files are named wrongly, and PEM labels too.
-// Invariant: nothing is refused here; what has no known outline is of no kind.
+// Identifies a DER structure by its shape, because file names and PEM labels are often wrong.
+// Invariant: nothing is rejected here; an unknown shape simply has no kind.
 
 import { toHex } from '../../core/lib/bytes.ts';
 import { childrenOf, DerError, DerReader, type DerValue } from '../crypto/der-reader.ts';
@@ -18,11 +18,11 @@ export type DerKind =
 
 export interface Known {
   readonly kind: DerKind;
-  /** Of its PEM block. */
+  /** The label for its PEM block. */
   readonly label: string;
 }
 
-/** Tags of the members and, in brackets, of those of the first member. */
+/** An outline lists the members' tags, then in parentheses the tags inside the first member. */
 const OUTLINES: readonly (readonly [outline: RegExp, kind: DerKind, label: string])[] = [
   [/^30 30 03 \((?:a0 )?02 30 30 30 30 30/, 'certificate', 'CERTIFICATE'],
   [/^30 30 03 \((?:02 )?30 30 1[78]/, 'CRL', 'X509 CRL'],
@@ -33,7 +33,7 @@ const OUTLINES: readonly (readonly [outline: RegExp, kind: DerKind, label: strin
   [/^30 04/, 'encrypted key', 'ENCRYPTED PRIVATE KEY'],
   [/^30 03/, 'public key', 'PUBLIC KEY'],
 ];
-/** What need not be DER, by its first bytes in hexadecimal. */
+/** Formats that may not be valid DER, recognized by their first bytes in hex. */
 const BEGINNINGS: readonly (readonly [beginning: RegExp, kind: DerKind])[] = [
   [/^30(?:8[1-4](?:..){1,4}|..)020103/, 'PKCS#12'],
   [/^30(?:8[1-4](?:..){1,4}|..)06092a864886f70d0107/, 'PKCS#7'],
@@ -41,7 +41,7 @@ const BEGINNINGS: readonly (readonly [beginning: RegExp, kind: DerKind])[] = [
   [/^feedfeed/, 'Java keystore'],
 ];
 
-/** What the first value of these bytes is; undefined for everything else. */
+/** Identifies the first value in `bytes`; undefined if it is not recognized. */
 export function knownDer(bytes: Uint8Array): Known | undefined {
   const beginning = toHex(bytes.subarray(0, 24));
   const found = BEGINNINGS.find(([pattern]) => pattern.test(beginning));
@@ -51,7 +51,7 @@ export function knownDer(bytes: Uint8Array): Known | undefined {
   return kind && label ? { kind, label } : undefined;
 }
 
-/** The values that stand one after the other; the bytes themselves when they are no DER. */
+/** Splits concatenated DER values. Input that is not DER is returned whole. */
 export function valuesIn(bytes: Uint8Array): readonly Uint8Array[] {
   try {
     const reader = new DerReader(bytes, 'it');

@@ -1,27 +1,27 @@
-// What operators hand over as a file: configurations, certificates, keys, passphrases, scenarios.
-// Invariant: one read of a bounded file, whatever its encoding; what is refused is refused at once,
-// with its name and the fix.
+// Reads files that operators supply: configurations, certificates, keys, passphrases, scenarios.
+// Invariant: one read of a bounded file, in any supported encoding. An unusable file is rejected
+// immediately, with its name and the fix.
 
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { errorCode } from '../../core/lib/errors.ts';
 import { OperatorError } from '../operator-error.ts';
 
-/** Far more than anything that people write by hand, or than the roots of all public CAs. */
+/** Far larger than any hand-written file, or than the roots of all public CAs. */
 export const MAX_FILE_BYTES: number = 1 << 20;
 const STDIN = 0;
 const NEVER = new Int32Array(new SharedArrayBuffer(4));
 const PAUSE_MS = 5;
-/** What a shell hands over, as in `--config <(envsubst < file)`: somebody writes to it already. */
+/** Pipes passed by a shell, as in `--config <(envsubst < file)`, which already have a writer. */
 const HANDED_OVER = /^\/dev\/(?:stdin|fd\/\d+)$/;
 
-/** A file that cannot be taken. */
+/** A file that cannot be used. */
 export class FileError extends OperatorError {
   override readonly name = 'FileError';
   readonly file: string;
-  /** What is wrong with it, as the end of a sentence that begins with its name. */
+  /** The problem, as the end of a sentence that begins with the file's name. */
   readonly complaint: string;
   readonly fix: string;
-  /** Of the system, such as ENOENT. */
+  /** The system error code, such as ENOENT. */
   readonly code: string | undefined;
 
   constructor(file: string, complaint: string, fix: string, code?: string) {
@@ -37,7 +37,7 @@ export class FileError extends OperatorError {
 export function readTextFile(file: string): string {
   const bytes = readFileBytes(file);
   const text = decodeText(bytes);
-  // Some programs still end lines as the first Macintosh did.
+  // Some programs still end lines with a bare CR, as classic Mac OS did.
   if (text !== undefined) return text.includes('\n') ? text : text.replaceAll('\r', '\n');
   const line = lineOfBrokenUtf8(bytes);
   throw new FileError(file, `line ${line} is not UTF-8`, 'save the file as UTF-8');
@@ -46,7 +46,7 @@ export function readTextFile(file: string): string {
 /** The bytes of a file; "-" is standard input. Throws FileError. */
 export function readFileBytes(file: string): Uint8Array {
   const path = file === '-' ? '/dev/stdin' : file;
-  // Without O_NONBLOCK a named pipe would be waited for before it can be refused.
+  // Without O_NONBLOCK, opening a named pipe would block before it could be rejected.
   const flags = HANDED_OVER.test(path) ? constants.O_RDONLY : constants.O_NONBLOCK;
   let descriptor: number | undefined;
   try {
@@ -71,7 +71,7 @@ export function readFileBytes(file: string): Uint8Array {
   }
 }
 
-/** Mail servers and `su` hand over pipes of another user, which may be read, but not opened again. */
+/** Mail servers and `su` pass on another user's pipe, which can be read but not reopened. */
 function openedAt(path: string, flags: number): number {
   try {
     return openSync(path, flags);
@@ -82,8 +82,8 @@ function openedAt(path: string, flags: number): number {
 }
 
 /**
- * Text in UTF-8 or UTF-16, as its byte order mark or, without one, the zeros of its ASCII tell;
- * undefined when it is neither.
+ * Decodes UTF-8 or UTF-16, detected by the byte order mark or else by the zero bytes of ASCII
+ * characters. Returns undefined if it is neither.
  */
 export function decodeText(bytes: Uint8Array): string | undefined {
   const [first, second] = bytes;
@@ -106,7 +106,7 @@ function readAtMost(descriptor: number, length: number): Uint8Array {
   return buffer.subarray(0, filled);
 }
 
-/** Waits where a pipe has nothing yet: Node.js may have told the system that it would not. */
+/** Waits while a pipe is empty, because Node.js may have made it non-blocking. */
 function readMore(descriptor: number, buffer: Buffer): number {
   for (;;) {
     try {
@@ -129,7 +129,7 @@ function lineOfBrokenUtf8(bytes: Uint8Array): number {
   return line;
 }
 
-/** Why the system has refused a file, in words. */
+/** Translates a system error into a readable FileError. */
 export function systemError(file: string, { code }: NodeJS.ErrnoException): FileError {
   switch (code) {
     case 'ENOENT':

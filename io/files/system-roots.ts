@@ -1,5 +1,5 @@
-// The certificates that this machine trusts.
-// Node.js reads them itself from 22.15 on; before that it knows only those it was built with.
+// Reads the system trust store.
+// Node.js can do so itself from 22.15 on; earlier versions know only their bundled roots.
 
 import { existsSync, readFileSync } from 'node:fs';
 import * as tls from 'node:tls';

@@ -1,6 +1,6 @@
-// What a node derives from the CA key that every member holds: the key that proves membership, and
-// the key that wraps the node's own keys in its database.
-// Invariant: each purpose has its own key, and none tells anything of another or of the CA key.
+// Keys derived from the CA key that every member holds: one proves membership, and the other wraps
+// the node's own keys in its database.
+// Invariant: each purpose has its own key, which reveals nothing about the others or the CA key.
 // Never here: the CA key itself.
 
 import { hkdfSync } from 'node:crypto';

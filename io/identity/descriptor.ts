@@ -1,5 +1,5 @@
-// Reading the descriptor of a node that somebody hands us: over the wire, or an operator's file.
-// Invariant: what comes out is bounded, well-formed and vouched for by the signing key it names.
+// Parses an untrusted node descriptor, from the network or from an operator's file.
+// Invariant: the result is bounded, well-formed and signed by the key that it names.
 // Never here: whether that node is a member.
 
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
@@ -14,7 +14,7 @@ const MAX_CERTIFICATE_LENGTH = 2_048;
 const MAX_MADE_MS = 253_402_300_799_000;
 const MEMBERS = ['certificate', 'kem', 'madeMs', 'node', 'url'];
 
-/** The descriptor, or in words why it is none. */
+/** Returns the descriptor, or the reason why it is invalid. */
 export function readDescriptor(json: unknown): NodeDescriptor | { readonly fault: string } {
   if (typeof json !== 'object' || json === null) return { fault: 'it is not a JSON object' };
   const found = json as { readonly [member: string]: unknown };

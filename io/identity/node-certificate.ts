@@ -1,9 +1,9 @@
-// The self-signed certificate (RFC 5280) by which a node vouches for its descriptor: subject is the
-// node id, notBefore when the descriptor was made, the names its URL and, as a `ni` URI (RFC 6920),
-// the hash of its KEM key.
-// Invariant: the signed part is a function of the descriptor and the signing key, so checking one
-// is making it anew; nobody but the node can move its URL or its KEM key.
-// Never here: trust. A descriptor that is genuine need not be a member's.
+// The self-signed certificate (RFC 5280) that authenticates a node's descriptor. The subject is the
+// node id, notBefore is the descriptor's creation time, and the SANs are the node's URL and the
+// hash of its KEM key as a `ni` URI (RFC 6920).
+// Invariant: the signed part is a function of the descriptor and the signing key, so it is verified
+// by rebuilding it. Only the node itself can change its URL or its KEM key.
+// Never here: trust. An authentic descriptor does not imply membership.
 
 import { createPublicKey, hash, type KeyObject, sign, verify } from 'node:crypto';
 import { equalBytes, toBase64Url } from '../../core/lib/bytes.ts';
@@ -28,13 +28,13 @@ import { kemSpki } from '../crypto/ml-kem.ts';
 import { keyIdentifier } from './kem.ts';
 
 const ECDSA_SHA256 = sequence(objectIdentifier('1.2.840.10045.4.3.2'));
-/** A SubjectPublicKeyInfo of P-256 with an uncompressed point: what stands before the point. */
+/** The bytes that precede the uncompressed point in a P-256 SubjectPublicKeyInfo. */
 const P256_SPKI_HEAD = Buffer.from('3059301306072a8648ce3d020106082a8648ce3d030107034200', 'hex');
 const P256_SPKI_BYTES = 91;
 /** RFC 5280 §4.1.2.5: there is no date of expiry. */
 const NO_EXPIRY_MS = Date.UTC(9999, 11, 31, 23, 59, 59);
 
-/** What a certificate says. */
+/** The descriptor fields that the certificate covers. */
 export interface CertificateContent {
   readonly url: string;
   readonly kemPublicKey: Uint8Array;
@@ -60,7 +60,7 @@ export function makeNodeCertificate(content: CertificateContent, key: KeyObject)
   return sequence(tbs, ECDSA_SHA256, bitString(sign('sha256', tbs, key)));
 }
 
-/** Reads one as far as its key goes. Throws when it is no certificate of a P-256 key. */
+/** Parses only as far as the key. Throws unless it is a certificate for a P-256 key. */
 export function readNodeCertificate(der: Uint8Array): NodeCertificate {
   const { spki } = partsOf(der);
   return { der, spki, keyId: keyIdentifier(pointOf(spki)) };

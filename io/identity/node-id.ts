@@ -1,4 +1,4 @@
-// How the id of a node is written: 20 bytes in base64url (core/gossip/descriptor.ts says of what).
-// By itself, so that a command line is read without the cryptography of descriptors.
+// The syntax of a node id: 20 bytes in base64url (see core/gossip/descriptor.ts).
+// This is a separate file so that parsing a command line does not load the cryptography.
 
 export const NODE_ID: RegExp = /^[A-Za-z0-9_-]{27}$/;

@@ -1,7 +1,7 @@
-// A node's own keys: ECDSA P-256 to sign messages, ML-KEM-768 (FIPS 203) to receive them; made,
-// replaced, and kept as three text facts, of which the private two are wrapped.
-// Invariant: the node's id follows from the signing key, so it lasts as long as that key: a new KEM
-// key or URL is vouched for by it anew, with a later `madeMs`; a new signing key is a new node.
+// Creates, rotates and stores a node's own keys: ECDSA P-256 to sign messages and ML-KEM-768 (FIPS
+// 203) to receive them. They are stored as three metadata entries, two of them encrypted.
+// Invariant: the node id is derived from the signing key, so a new signing key is a new node. A new
+// KEM key or URL keeps the id and is signed into a descriptor with a later `madeMs`.
 
 import {
   createCipheriv,
@@ -23,23 +23,23 @@ import { makeNodeCertificate, nodeIdOf } from './node-certificate.ts';
 export interface NodeKeys {
   /** Private signing key, PKCS#8 DER. */
   readonly signing: Uint8Array;
-  /** FIPS 203 seeds (d‖z, 64 bytes): the present KEM key, then the one before it, if any. */
+  /** FIPS 203 seeds (d‖z, 64 bytes): the current KEM key, then the previous one, if any. */
   readonly kemSeeds: readonly Uint8Array[];
-  /** How others know us. */
+  /** The node's public identity. */
   readonly descriptor: NodeDescriptor;
 }
 
-/** Names of the facts in the store's meta. */
+/** The names of the entries in the store's metadata. */
 export const NODE_KEY_FACTS = ['node-key/signing', 'node-key/kem', 'node-key/descriptor'] as const;
 type FactName = (typeof NODE_KEY_FACTS)[number];
-/** The facts by name. The first two hold secrets, wrapped. */
+/** The entries by name. The first two hold wrapped secrets. */
 export type NodeKeyFacts = ReadonlyMap<FactName, string>;
 
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const WRAPPED = /^v1\.([A-Za-z0-9_-]{27})\.([A-Za-z0-9_-]{40,1000})$/;
 
-/** A fact that cannot be used; the message names it and what to do. */
+/** A stored entry is unusable. The message names it and says what to do. */
 export class NodeKeyError extends OperatorError {
   override readonly name = 'NodeKeyError';
 
@@ -60,13 +60,13 @@ export function makeNodeKeys(url: string, nowMs: number): NodeKeys {
   return describe(privateKey, [new Uint8Array(randomBytes(KEM_SEED_BYTES))], url, nowMs);
 }
 
-/** The same node with a new KEM key; what was sealed to the old one still opens. */
+/** Replaces the KEM key. Messages encrypted to the previous key can still be decrypted. */
 export function rotateKemKey(keys: NodeKeys, nowMs: number): NodeKeys {
   const seeds = [new Uint8Array(randomBytes(KEM_SEED_BYTES)), keys.kemSeeds[0]!];
   return describe(signingKeyOf(keys), seeds, keys.descriptor.url, laterThan(keys, nowMs));
 }
 
-/** The same node at another URL; the very same keys when the URL is the one it has. */
+/** Changes the node's URL. Returns `keys` itself if the URL is unchanged. */
 export function withUrl(keys: NodeKeys, url: string, nowMs: number): NodeKeys {
   if (keys.descriptor.url === url) return keys;
   return describe(signingKeyOf(keys), keys.kemSeeds, url, laterThan(keys, nowMs));
@@ -76,7 +76,7 @@ export function signingKeyOf(keys: NodeKeys): KeyObject {
   return createPrivateKey({ key: Buffer.from(keys.signing), type: 'pkcs8', format: 'der' });
 }
 
-/** The facts to store. Wrapping draws fresh nonces, so no two calls give the same text. */
+/** The metadata to store. Wrapping uses fresh nonces, so no two calls return the same text. */
 export function nodeKeyFacts(keys: NodeKeys, clusterSecret: Uint8Array): NodeKeyFacts {
   const key = clusterKey(clusterSecret, 'node keys');
   const { node } = keys.descriptor;
@@ -125,7 +125,7 @@ function describe(
   return { signing: new Uint8Array(pkcs8), kemSeeds, descriptor };
 }
 
-/** Newer descriptors replace older ones everywhere, also when our clock went back meanwhile. */
+/** The newest descriptor wins, so its time must increase even if the clock has gone back. */
 function laterThan({ descriptor }: NodeKeys, nowMs: number): number {
   return Math.max(nowMs, descriptor.madeMs + 1000);
 }
@@ -155,7 +155,7 @@ function unwrap(key: Uint8Array, fact: FactName, node: string, text: string): Ui
   }
 }
 
-/** A wrapped secret opens only under the name and for the node it was wrapped for. */
+/** Associated data that binds a wrapped secret to its name and its node. */
 function wrappedFor(fact: FactName, node: string): Uint8Array {
   return toUtf8(`akamu ${fact} v1 ${node}`);
 }
@@ -186,7 +186,7 @@ function seedsOf(bytes: Uint8Array): readonly Uint8Array[] {
   );
 }
 
-/** Private and public parts belong together. */
+/** Throws unless the private keys match the descriptor's public keys. */
 function requireMatch(keys: Omit<NodeKeys, 'descriptor'>, descriptor: NodeDescriptor): void {
   const { publicKey } = mlKem768.keygen(keys.kemSeeds[0]!);
   if (toBase64Url(publicKey) !== descriptor.kem) {

@@ -1,6 +1,6 @@
-// Where things listen and where data lives: `host:port`, `unix:/path` and database URLs, taken
-// apart. The configuration keeps them as text; whoever opens the socket or the file calls these.
-// Invariant: total; a text these return undefined for is one the configuration has refused.
+// Parses listen addresses (`host:port`, `unix:/path`) and database URLs. The configuration keeps
+// them as text, and the code that opens the socket or file calls these functions.
+// Invariant: never throws; returns undefined only for text that the configuration rejects.
 // Never here: opening anything, resolving names.
 
 import { isIP } from 'node:net';
@@ -18,7 +18,7 @@ export type ListenAddress = TcpAddress | { readonly kind: 'unix'; readonly path:
 
 export type DatabaseTarget =
   | { readonly kind: 'memory' }
-  /** A relative path counts from the working directory. */
+  /** A relative path is resolved against the working directory. */
   | { readonly kind: 'sqlite'; readonly path: string }
   | DatabaseServer;
 
@@ -39,7 +39,7 @@ export function parseHostPort(text: string): TcpAddress | undefined {
   return { kind: 'tcp', host: bracketed ?? plain ?? '', port };
 }
 
-/** Where syslog listens, and how it is spoken to. */
+/** A syslog server's address and transport. */
 export type SyslogAddress =
   | { readonly way: 'udp' | 'tcp' | 'tls'; readonly host: string; readonly port: number }
   | { readonly way: 'unix'; readonly path: string };
@@ -73,7 +73,7 @@ export function databaseTarget({ url, password }: DatabaseConfig): DatabaseTarge
   return isServer && password !== undefined ? { ...target, password } : target;
 }
 
-/** Whether two TCP listeners would claim one port. */
+/** Whether two listeners would bind the same address. */
 export function collide(left: ListenAddress, right: ListenAddress): boolean {
   if (left.kind === 'unix' || right.kind === 'unix') {
     return left.kind === 'unix' && right.kind === 'unix' && left.path === right.path;
@@ -82,7 +82,7 @@ export function collide(left: ListenAddress, right: ListenAddress): boolean {
   return left.host === right.host || isWildcard(left.host) || isWildcard(right.host);
 }
 
-/** How others reach a TCP listener over HTTP. `hostname` stands for an address that is all. */
+/** The HTTP URL of a TCP listener. `hostname` replaces a wildcard address. */
 export function urlOf({ host, port }: TcpAddress, hostname: string): string {
   const name = isWildcard(host) ? hostname : host;
   return new URL(`http://${name.includes(':') ? `[${name}]` : name}:${port}`).origin;
@@ -92,7 +92,7 @@ export function isWildcard(host: string): boolean {
   return host === '0.0.0.0' || host === '::';
 }
 
-/** Whether only programs of this host can call it. */
+/** Whether the host is reachable only from this machine. */
 export function isLoopback(host: string): boolean {
   return /^(?:127\.\d+\.\d+\.\d+|::1|localhost|.+\.localhost)$/.test(host);
 }

@@ -1,8 +1,8 @@
-// The configuration as the program sees it: one interface per section of akamu.toml.
-// Names are the TOML keys in camelCase, units kept. Invariant: the schema tables (schema.ts) are
-// typed by these interfaces, so a field without a setting, or a setting without a field, does not
-// compile; what a key means and its bounds are said there, once.
-// Never here: defaults, parsing, anything a value could not carry.
+// The configuration's types: one interface per section of akamu.toml. Field names are the TOML keys
+// in camelCase, including their units.
+// Invariant: the schema tables (schema.ts) are typed by these interfaces, so a field without a
+// setting, or the reverse, does not compile. Only the schema documents each key and its bounds.
+// Never here: defaults, parsing, anything but plain values.
 
 import type { ChallengeType } from '../../../core/contract/validation.ts';
 import type { LogLevel } from '../../../core/lib/log.ts';
@@ -211,7 +211,7 @@ export interface SubjectConfig {
   readonly locality: string | undefined;
 }
 
-/** What accounts may order, and how much. */
+/** Name policy and rate limits for accounts. */
 export interface AccountPolicyConfig {
   readonly allowedNames: readonly string[];
   readonly deniedNames: readonly string[];
@@ -222,13 +222,13 @@ export interface PolicyConfig extends AccountPolicyConfig {
   readonly ordersPerName: number | undefined;
   readonly ordersPerAddress: number | undefined;
   readonly accountsPerAddress: number | undefined;
-  /** By key identifier of the external account. */
+  /** By EAB key id. */
   readonly bindings: ReadonlyMap<string, AccountPolicyConfig>;
   /** By id. */
   readonly accounts: ReadonlyMap<string, AccountPolicyConfig>;
 }
 
-/** Files with the certificates of those who vouch for devices, and which devices that may be. */
+/** Files with the trusted attestation certificates, and the allowed devices. */
 export interface AttestationConfig {
   readonly devices: readonly string[];
   readonly appleRoots: readonly string[];
@@ -236,7 +236,7 @@ export interface AttestationConfig {
   readonly tpmRoots: readonly string[];
 }
 
-/** Whose mail addresses are certified, and how they are asked (RFC 8823). */
+/** Which email addresses may be certified, and how challenges are sent (RFC 8823). */
 export interface EmailChallengeConfig {
   readonly domains: readonly string[];
   readonly fromAddress: string | undefined;

@@ -1,7 +1,7 @@
-// The URL of a database server, taken apart: `postgres://user:pass@host:port/db?sslmode=verify-full`,
-// `mariadb://…?ssl-mode=VERIFY_IDENTITY`. Every part may be percent-encoded.
-// Invariant: a parameter that is not understood is refused, never ignored: it may have asked for
-// TLS.
+// Parses a database server URL, such as `postgres://user:pass@host:port/db?sslmode=verify-full` or
+// `mariadb://…?ssl-mode=VERIFY_IDENTITY`. Any part may be percent-encoded.
+// Invariant: an unknown parameter is rejected, never ignored, because it may have been meant to
+// require TLS.
 
 export type TlsMode = 'disable' | 'prefer' | 'require' | 'verify-ca' | 'verify-full';
 
@@ -14,7 +14,7 @@ export interface DatabaseServer {
   readonly password?: string;
   readonly database: string;
   readonly tlsMode: TlsMode;
-  /** PEM files: whom to trust (or `SYSTEM_ROOTS`), and what to show the server. */
+  /** PEM files: the trusted CAs (or `SYSTEM_ROOTS`), and the client's certificate and key. */
   readonly caFile?: string;
   readonly certFile?: string;
   readonly keyFile?: string;
@@ -22,7 +22,7 @@ export interface DatabaseServer {
   readonly options?: string;
 }
 
-/** Why a URL is none, as the end of a sentence, and what to write. */
+/** Why a URL is invalid, phrased as the end of a sentence, and how to fix it. */
 export interface UrlFault {
   readonly fault: string;
   readonly fix: string;
@@ -83,12 +83,12 @@ const SCHEMES: ReadonlyMap<string, Scheme> = new Map([
   ['mysql:', MARIADB],
 ]);
 
-/** As libpq has it, in the place of a file: whom this machine trusts. */
+/** As in libpq, this value in place of a file name selects the system trust store. */
 export const SYSTEM_ROOTS = 'system';
 
 const BROKEN_CODE = fault('has an invalid percent-encoding', 'encode "%" as "%25"');
 
-/** The parts of the URL of a server, or why it is none. */
+/** Returns the URL's parts, or the reason why it is invalid. */
 export function readDatabaseUrl(text: string): DatabaseServer | UrlFault {
   if (!URL.canParse(text)) return fault('is not a URL', 'use "postgres://user:pass@host/db"');
   const url = new URL(text);
@@ -119,7 +119,7 @@ export function readDatabaseUrl(text: string): DatabaseServer | UrlFault {
   };
 }
 
-/** Whether nothing can travel in clear to another host. */
+/** Whether the settings rule out a cleartext connection to another host. */
 export function enforcesTls({ host, tlsMode }: DatabaseServer): boolean {
   return isSocket(host) || (tlsMode !== 'disable' && tlsMode !== 'prefer');
 }
@@ -129,7 +129,7 @@ export function isSocket(host: string): boolean {
   return host.startsWith('/');
 }
 
-/** The server as logs and errors show it: without the password. */
+/** The server's name in logs and errors, without the password. */
 export function labelOf({ kind, user, host, port, database }: DatabaseServer): string {
   // An unescaped "/" in the password makes the rest of it look like the name of the database.
   if (database.includes('@')) return `${kind}://[redacted]`;
@@ -167,7 +167,7 @@ function parametersOf(url: URL, scheme: Scheme): Parameters | UrlFault {
   return trustOf(found, scheme);
 }
 
-/** A mode that checks who signed but not for which host needs a CA of its own, or it checks nothing. */
+/** A mode that verifies the issuer but not the host name is meaningless without a private CA. */
 function trustOf(found: Parameters, { kind, parameters }: Scheme): Parameters | UrlFault {
   const nameOf = (part: Part): string =>
     Object.keys(parameters).find((name) => parameters[name] === part) ?? part;
@@ -182,7 +182,7 @@ function trustOf(found: Parameters, { kind, parameters }: Scheme): Parameters | 
   return fault("uses the system trust store without verifying the server's hostname", fix);
 }
 
-/** Names and values, decoded. As libpq has it, and unlike forms of the web, a plus is a plus. */
+/** Decoded names and values. As in libpq, and unlike in web forms, "+" is not a space. */
 function searchOf({ search }: URL): (string | undefined)[][] {
   const pairs = search.slice(1).split('&');
   return pairs

@@ -1,6 +1,6 @@
-// The formats a text setting may have, one entry each: what it must look like and how to mend it.
-// Invariant: a check is a pure function of the text, and of a text that may be a secret its answer
-// repeats nothing. Never here: relations between settings (io/config/relations.ts).
+// The formats of text settings. Each entry checks a value and suggests a fix.
+// Invariant: a check is a pure function of the text, and never quotes text that may be a secret.
+// Never here: constraints between settings (io/config/relations.ts).
 
 import { isIP } from 'node:net';
 import { networkText, parseNetwork, withoutHost } from '../../../core/contract/ip-network.ts';
@@ -50,7 +50,7 @@ type Check = (text: string) => Complaint | undefined;
 
 const CONTROL_CHARACTER = /\p{Cc}/u;
 const MIN_HMAC_KEY_BYTES = 32;
-/** Path segments below /acme/ that a CA's id must not hide. */
+/** Path segments under /acme/ that a CA's id must not shadow. */
 const RESERVED_CA_IDS: ReadonlySet<string> = new Set([
   'account',
   'authz',
@@ -83,7 +83,7 @@ const FORMATS: Readonly<Record<FormatName, Check>> = {
     'is not an SMTP URL',
     'use "smtps://user:password@host" or "smtp://host:25", with %40 for an @ in the password',
   ),
-  // Narrower than RFC 5321 has it, so that none can be more than an address in a header.
+  // Stricter than RFC 5321, so that an address cannot inject anything into a header.
   'mail-address': require_(
     (text) =>
       text.length <= 254 && /^[A-Za-z0-9.!#$%&'*+/=?^_`{|}~-]{1,64}@[A-Za-z0-9.-]+$/.test(text),
@@ -182,8 +182,8 @@ function path(text: string): Complaint | undefined {
 }
 
 /**
- * Paths that no file has, or none that anybody wants: a folder named "~" would be made, and used.
- * `before` is what stands before the path in the setting.
+ * Rejects paths that are invalid or surely unintended: "~" would create a directory of that name.
+ * `before` is the text that precedes the path in the setting.
  */
 function spelling(text: string, before: string = ''): Complaint | undefined {
   if (/^file:/i.test(text)) {
@@ -234,7 +234,7 @@ function databaseUrl(text: string): Complaint | undefined {
   };
 }
 
-/** Clients compare URLs as text (RFC 8555 §6.4), so ours has one spelling only. */
+/** Clients compare URLs as strings (RFC 8555 §6.4), so the base URL must be canonical. */
 function baseUrl(text: string): Complaint | undefined {
   const { url, complaint } = httpUrl(text);
   if (url === undefined) return complaint;
@@ -259,7 +259,7 @@ function peerUrl(text: string): Complaint | undefined {
   return { message: 'is not the base URL of a peer', fix: `use "${url.origin}"` };
 }
 
-/** Bits beyond the prefix are a slip in one of the two, and only the operator knows in which. */
+/** If host bits are set, only the operator knows whether the address or the prefix is wrong. */
 function network(text: string): Complaint | undefined {
   const read = parseNetwork(text);
   if (read === undefined) {

@@ -1,5 +1,5 @@
-// The settings of [email_challenge]: certificates for mail addresses (RFC 8823). Invariant: typed by the
-// interfaces of config.ts; by default no address has one.
+// The settings of [email_challenge]: certificates for email addresses (RFC 8823).
+// Invariant: typed by the interfaces of config.ts; by default no address can get a certificate.
 
 import type { EmailChallengeConfig } from './config.ts';
 import type { Keys } from './setting.ts';

@@ -1,4 +1,4 @@
-// The settings of what clients and operators touch: [server], [admin], [tls], [log], [debug].
+// The settings that face clients and operators: [server], [admin], [tls], [log], [debug].
 // Invariant: typed by the interfaces of config.ts; every default is valid and safe to start with.
 
 import { CHALLENGE_TYPES } from '../../../core/contract/validation.ts';

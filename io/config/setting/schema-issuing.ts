@@ -1,4 +1,4 @@
-// The settings of who issues: [[ca]] and [mtc].
+// The settings for issuance: [[ca]] and [mtc].
 // Invariant: typed by the interfaces of config.ts; every default is valid and safe to start with.
 
 import { type CaConfig, KEY_TYPES, type MtcConfig } from './config.ts';

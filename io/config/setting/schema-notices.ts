@@ -1,4 +1,4 @@
-// The settings of [notices]: where operators hear of what needs them.
+// The settings of [notices]: email and webhook notifications for operators.
 
 import type { NoticesConfig } from './config.ts';
 import type { Keys } from './setting.ts';

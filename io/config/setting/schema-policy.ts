@@ -1,4 +1,4 @@
-// The settings of [policy]: what accounts may order, and how much.
+// The settings of [policy]: name policy and rate limits for accounts.
 // Invariant: typed by the interfaces of config.ts; by default there is no limit.
 
 import type { AccountPolicyConfig, PolicyConfig } from './config.ts';

@@ -1,8 +1,6 @@
-// Every setting of akamu.toml: the one table behind the parser, the example file, `akamu init`
-// and the type of the configuration. Its big sections are in schema-front.ts,
-// schema-issuing.ts, schema-profiles.ts, schema-policy.ts, schema-attestation.ts,
-// schema-email.ts and schema-notices.ts.
-// Invariant: typed by the interfaces of config.ts, so nothing can be missing.
+// The schema of akamu.toml: the single table behind the parser, the example file, `akamu init` and
+// the configuration's type. The large sections are in the schema-*.ts files next to this one.
+// Invariant: typed by the interfaces of config.ts, so no setting can be missing.
 
 import type { Config, DatabaseConfig, GossipConfig } from './config.ts';
 import { ATTESTATION } from './schema-attestation.ts';

@@ -1,8 +1,7 @@
-// What a setting of akamu.toml is: its shape, its presence, its words. The parser, the example
-// file and the documentation all read these tables and nothing else.
-// Invariant: `Keys<T>` of an interface has exactly one setting per field, of a shape that yields the
-// field's type. Never here: a particular setting (schema.ts), or how one is checked
-// (io/config/check.ts).
+// The types that describe a setting of akamu.toml: its shape, default and documentation. The
+// parser, the example file and the docs are all driven by tables of these.
+// Invariant: `Keys<T>` has exactly one setting per field of T, with a shape that yields the field's
+// type. Never here: individual settings (schema.ts), or checking values (io/config/check.ts).
 
 import type { FormatName } from './format.ts';
 
@@ -16,7 +15,7 @@ export interface Words {
 /** Where a value comes from when the file has none. Exactly one of the four is given. */
 export interface Presence<T> {
   readonly default?: T;
-  /** A sentence: the default follows from another setting (io/config/derived.ts). */
+  /** Describes a default that is derived from another setting (io/config/derived.ts). */
   readonly derived?: string;
   readonly required?: true;
   readonly optional?: true;
@@ -65,13 +64,13 @@ export interface TextMapShape {
   readonly max: number;
 }
 
-/** A table of settings. An optional one that is absent is undefined, others take all defaults. */
+/** A table of settings. If absent, it is undefined when optional and all defaults otherwise. */
 export interface SectionShape<T = unknown> extends Words {
   readonly type: 'section';
   readonly keys: KeysOf<T>;
   readonly optional?: true;
 }
-/** An array of tables; `min: 1` means that one of all defaults is there when the file has none. */
+/** An array of tables. With `min: 1`, a file that has none gets one with all defaults. */
 export interface SectionsShape<T = unknown> extends Words {
   readonly type: 'sections';
   readonly keys: KeysOf<T>;
