@@ -1,6 +1,6 @@
-// The three things RFC 8737 §3 asks of a challenge certificate and node:crypto cannot tell: its
-// subject alternative names byte for byte, the acmeIdentifier extension, and whether issuer and
-// subject are the same. Invariant: nothing but DER is read.
+// Extracts what RFC 8737 §3 requires of a challenge certificate and node:crypto does not expose:
+// the raw subject alternative names, the acmeIdentifier extension, and whether the issuer equals
+// the subject. Invariant: only DER is accepted.
 
 import { equalBytes } from '../../core/lib/bytes.ts';
 import { readCertificateParts } from '../crypto/certificate-parts.ts';

@@ -1,25 +1,25 @@
-// Which addresses a probe may be sent to (server-side request forgery). Invariant: the first row
-// that covers an address decides, and the last row of each family covers everything, so there is
-// an answer for every address. Never here: names; a name is judged by the address connected to.
+// The addresses that validation may connect to, as a defense against server-side request forgery.
+// Invariant: the first matching row decides, and each family ends with a catch-all row.
+// Never here: host names, which are checked by the address that they resolve to.
 
 import { ipToBytes } from '../../core/contract/ip-address.ts';
 import { covers, type IpNetwork, parseNetwork } from '../../core/contract/ip-network.ts';
 import { assert } from '../../core/lib/assert.ts';
 
 /**
- * `public`: always probed. `private`: probed when the operator allows private addresses, or a
- * network that covers it. `service`: the same, but the network must be as narrow as the row: who
- * allows 10.0.0.0/8 or 0.0.0.0/0 does not think of the place where a cloud hands out its keys.
- * `never`: no host can answer there, or it means another host than the one asked for.
- * A number: the offset of an embedded IPv4 address, which decides.
+ * `public`: always allowed. `private`: allowed if the operator allows private addresses or a
+ * network that covers it. `service`: the same, but the network must be as narrow as the row, since
+ * allowing 10.0.0.0/8 or 0.0.0.0/0 should not expose a cloud's metadata service. `never`: no host
+ * can answer there, or it refers to a different host than the one requested. A number: the offset
+ * of an embedded IPv4 address, which is checked instead.
  */
 type Verdict = 'public' | 'private' | 'service' | 'never' | number;
 
-/** The addresses that are not public and may be probed: all, none, or those of some networks. */
+/** The non-public addresses that are allowed: all, none, or those in the given networks. */
 export type Allowed = boolean | readonly IpNetwork[];
 
 export interface Refusal {
-  /** What kind of address it is, to follow "a". */
+  /** The kind of address, phrased to follow "a". */
   readonly label: string;
   /** True when the operator could allow it. */
   readonly optional: boolean;
@@ -79,7 +79,7 @@ const ROWS = [
 
 const TABLE: readonly Row[] = ROWS.map(([cidr, verdict, label]) => row(cidr, verdict, label));
 
-/** As the settings of [server] say it: everything, or networks in CIDR notation. */
+/** Reads the allowed addresses from [server]: all, or networks in CIDR notation. */
 export function allowedBy(settings: {
   readonly httpValidationAllowPrivateIps: boolean;
   readonly validationNetworks: readonly string[];
@@ -88,7 +88,7 @@ export function allowedBy(settings: {
   return settings.validationNetworks.flatMap((text) => parseNetwork(text) ?? []);
 }
 
-/** Whether there are addresses that are probed only because `network` is named. */
+/** Whether listing `network` allows any address that would otherwise be blocked. */
 export function adds(network: IpNetwork): boolean {
   return TABLE.filter(({ verdict }) => verdict === 'private' || verdict === 'service').some(
     (row) => (network.bits < row.bits ? covers(network, row.prefix) : covers(row, network.prefix)),

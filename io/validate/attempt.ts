@@ -1,6 +1,6 @@
-// One try at proving control, with an end: when its time is up, or the validator closes, it fails
-// with a sentence about what it was waiting for. Invariant: every socket an attempt owns is
-// destroyed when the attempt ends, however it ends.
+// One validation attempt with a deadline. If it times out or the validator closes, it fails with a
+// message that says what it was waiting for.
+// Invariant: every socket that an attempt owns is destroyed when the attempt ends, however it ends.
 
 import type { ValidationFailure } from '../../core/contract/validation.ts';
 import { InFlight } from '../../core/lib/in-flight.ts';
@@ -10,15 +10,15 @@ export interface Destroyable {
   destroy(): unknown;
 }
 
-/** What a probe holds while it runs. */
+/** A running probe's handle on its attempt. */
 export interface Attempt {
-  /** Names the wait that begins, and the problem it is if it never ends. */
+  /** Records what the attempt now waits for, and the problem type to report on a timeout. */
   begin(problem: ValidationFailure, what: string): void;
-  /** Has `resource` destroyed when the attempt ends. */
+  /** Registers `resource` to be destroyed when the attempt ends. */
   own(resource: Destroyable): void;
 }
 
-/** The attempts under way. */
+/** The attempts in progress. */
 export class AttemptSet {
   readonly #running = new InFlight<RunningAttempt<unknown>>();
 
@@ -36,7 +36,7 @@ export class AttemptSet {
     });
   }
 
-  /** Ends every attempt under way with this failure. */
+  /** Fails every attempt in progress. */
   cancel(failure: ProbeFailure): void {
     for (const attempt of this.#running.members()) attempt.fail(failure);
   }
@@ -73,7 +73,7 @@ class RunningAttempt<T> implements Attempt {
   }
 
   own(resource: Destroyable): void {
-    // A probe may come back from a slow DNS server after its time: what it opens then is closed.
+    // A slow DNS lookup can finish after the deadline, so close anything opened afterwards.
     if (this.#ended) resource.destroy();
     else this.#owned.push(resource);
   }

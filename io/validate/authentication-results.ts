@@ -1,7 +1,7 @@
-// What a mail server has written into a mail about who has signed it (RFC 8601), for operators who
-// trust theirs. Invariant: of the fields of that server only the topmost one counts, which was the last to
-// be written, but for those about SPF and DMARC, which programs such as OpenDMARC put above it.
-// Never here: whether the server removes such fields that others have written, which it has to (§5).
+// Reads a trusted mail server's Authentication-Results header (RFC 8601) to see who signed a mail.
+// Invariant: only that server's topmost (most recent) field counts, except that SPF and DMARC
+// fields are skipped, because programs such as OpenDMARC add them above it.
+// Never here: checking that the server strips forged fields, as it must (§5).
 
 import { type Entity, valuesOf } from './mail-message.ts';
 
@@ -9,8 +9,8 @@ const OF_HOST = /^\s*(?:dmarc|spf)\s*[/=]/;
 const SIGNED = /^\s*dkim(?:\/\d+)?\s*=\s*pass(?=\s|$)/;
 
 /**
- * Whether `server` says that a domain has signed the mail, as RFC 8823 §3.2, item 9, wants. DMARC says
- * less: it also holds for mail that nobody has signed, if the host that sent it may send for the domain.
+ * Whether `server` reports a valid DKIM signature by `domain` (RFC 8823 §3.2, item 9). A DMARC pass
+ * is not enough: unsigned mail also passes if its host is allowed to send for the domain.
  */
 export function isSignedBy(mail: Entity, server: string, domain: string): boolean {
   const own = valuesOf(mail, 'authentication-results').flatMap((value) => {
@@ -23,7 +23,7 @@ export function isSignedBy(mail: Entity, server: string, domain: string): boolea
   });
 }
 
-/** A field without results is not: skipping it would let a forged field below it count. */
+/** False for a field without results: skipping it would let a forged field below it count. */
 function isAboutHost(results: readonly string[]): boolean {
   return results.length > 0 && results.every((result) => OF_HOST.test(result));
 }

@@ -1,6 +1,6 @@
-// CAA records read from the wire (RFC 1035 §4, RFC 8659 §4.1), for the answers that c-ares calls
-// malformed: those with an empty value, which is how many say that nobody may issue.
-// Invariant: one question over one connection, with an end.
+// Queries and parses CAA records directly (RFC 1035 §4, RFC 8659 §4.1). Needed because c-ares
+// rejects records with an empty value as malformed, and many zones use those to forbid issuance.
+// Invariant: one query over one connection, with a timeout.
 
 import { randomInt } from 'node:crypto';
 import { connect, type Socket } from 'node:net';
@@ -18,7 +18,7 @@ const HEADER_BYTES = 12;
 const MAX_BYTES = 65_535;
 const MALFORMED = 'the DNS response is malformed';
 
-/** Asks a DNS server over TCP. Rejects with a sentence when it does not answer well. */
+/** Queries a DNS server over TCP. Rejects with a readable message on a bad response. */
 export function askForCaa(
   server: { readonly host: string; readonly port: number },
   name: string,
@@ -45,7 +45,7 @@ export function askForCaa(
   });
 }
 
-/** RFC 1035 §4.2.2: two bytes of length go ahead. */
+/** RFC 1035 §4.2.2: the message has a two-byte length prefix. */
 function send(socket: Socket, message: Buffer): void {
   const size = Buffer.alloc(2);
   size.writeUInt16BE(message.length);
@@ -61,7 +61,7 @@ function questionFor(id: number, name: string): Buffer {
   return Buffer.concat([header, ...labels, Buffer.of(0, CAA >> 8, CAA & 0xff, 0, 1)]);
 }
 
-/** The records of a whole message. Throws when it is none: a read beyond its end does so too. */
+/** Parses a complete message. Throws if it is malformed, including on a read past its end. */
 function readAnswer(message: Buffer, id: number): readonly CaaProperty[] {
   const flags = message.readUInt16BE(2);
   const code = flags & 0x0f;
@@ -93,7 +93,7 @@ function readProperty(data: Buffer): CaaProperty {
   };
 }
 
-/** Where a name ends: at its last label, or behind a pointer (RFC 1035 §4.1.4). */
+/** The offset after a name's last label or compression pointer (RFC 1035 §4.1.4). */
 function behindName(message: Buffer, start: number): number {
   let at = start;
   for (let size = message.readUInt8(at); size > 0 && at < MAX_BYTES; size = message.readUInt8(at)) {

@@ -1,7 +1,7 @@
-// Certification Authority Authorization (RFC 8659, with the parameters of RFC 8657), and for mail addresses
-// RFC 9495. Invariant:
-// every doubt refuses: a lookup that failed, a critical property we do not know, a value that
-// does not parse.
+// Checks Certification Authority Authorization: RFC 8659, with the parameters of RFC 8657, and RFC
+// 9495 for email addresses.
+// Invariant: fails closed. A failed lookup, an unknown critical property or a value that does not
+// parse forbids issuance.
 
 import { domainOf } from '../../core/contract/mail-address.ts';
 import type { CaaQuestion } from '../../core/contract/validation.ts';
@@ -12,7 +12,7 @@ import { isSameAccount, parseIssueValue, valuesOf } from './issue-value.ts';
 import type { ValidationLimits } from './limits.ts';
 import type { Resolver } from './resolver.ts';
 
-/** Properties that need not stop us when critical: those that restrict, and those that cannot. */
+/** Tags that may be marked critical: those we enforce, and those that restrict nothing. */
 const KNOWN_TAGS: ReadonlySet<string> = new Set([
   'issue',
   'issuewild',
@@ -23,7 +23,7 @@ const KNOWN_TAGS: ReadonlySet<string> = new Set([
   'contactphone',
 ]);
 
-/** Resolves when CAA does not stand against issuing; rejects with problem `caa` or `dns`. */
+/** Resolves if CAA permits issuance; rejects with problem `caa` or `dns`. */
 export async function checkCaa(
   { resolver, limits }: { readonly resolver: Resolver; readonly limits: ValidationLimits },
   attempt: Attempt,
@@ -49,10 +49,10 @@ export function caaRefusal(
   const unknown = properties.find(({ critical, tag }) => critical && !KNOWN_TAGS.has(tag));
   if (unknown !== undefined) return `unknown critical property ${quoted(unknown.tag)}`;
   const wild = properties.filter(({ tag }) => tag === 'issuewild');
-  // What speaks for hosts says nothing of mail, and the other way round.
+  // Properties for hosts do not apply to email addresses, and vice versa.
   const usual = question.identifier.type === 'email' ? 'issuemail' : 'issue';
   const plain = properties.filter(({ tag }) => tag === usual);
-  // RFC 8659 §4.3: issuewild speaks for wildcards only, and there replaces issue.
+  // RFC 8659 §4.3: issuewild applies only to wildcards, for which it overrides issue.
   const relevant = question.wildcard && wild.length > 0 ? wild : plain;
   if (relevant.length === 0) return undefined;
   const refusals = relevant.map(({ value }) => valueRefusal(value, question));
@@ -86,7 +86,7 @@ function valueRefusal(text: string, question: Omit<CaaQuestion, 'identifier'>): 
   if (!question.caaIdentities.some((identity) => identity.toLowerCase() === issuer)) {
     return `only ${quoted(issuer)} may issue`;
   }
-  // RFC 8657 §3, §4: a parameter given twice can be satisfied by nobody.
+  // RFC 8657 §3, §4: a repeated parameter can never be satisfied.
   const accounts = valuesOf(value, 'accounturi');
   if (accounts.length > 1 || accounts.some((url) => !isSameAccount(url, question.accountUrl))) {
     return `only account ${quoted(accounts.join(' and '))} may issue`;

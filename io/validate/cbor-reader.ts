@@ -1,7 +1,7 @@
-// CBOR (RFC 8949) as attestation objects have it: integers, text, bytes, arrays and maps with text
-// keys, of definite length. Members may stand in any order, since not all devices sort them.
-// Invariant: nothing is made for a length before that many bytes are there. Never here: floats, tags,
-// messages between nodes (io/channel/cbor.ts, where each value has one encoding).
+// Parses the CBOR (RFC 8949) of attestation objects: integers, text, bytes, arrays and maps with
+// text keys, all of definite length. Keys may be in any order, since not all devices sort them.
+// Invariant: nothing is allocated for a declared length unless that many bytes are present.
+// Never here: floats, tags, messages between nodes (io/channel/cbor.ts, which is canonical).
 
 import { fromUtf8 } from '../../core/lib/bytes.ts';
 
@@ -15,7 +15,7 @@ export type CborValue =
   | CborMap;
 export type CborMap = ReadonlyMap<string, CborValue>;
 
-/** What an attestation needs is three deep and has some twenty values. */
+/** A real attestation is three levels deep and has about twenty values. */
 const MAX_DEPTH = 8;
 const MAX_VALUES = 256;
 
@@ -30,7 +30,7 @@ export class CborError extends Error {
   override readonly name = 'CborError';
 }
 
-/** The one value that the bytes are. Throws CborError. */
+/** Parses exactly one value. Throws CborError. */
 export function readCbor(bytes: Uint8Array): CborValue {
   const reader = new Reader(bytes);
   const value = reader.value(MAX_DEPTH);

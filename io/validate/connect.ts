@@ -1,6 +1,6 @@
-// TCP and TLS towards the party being validated. Invariant: a connection goes to an address that
-// the policy has just passed, never to a name, so what was checked is what is talked to. Never
-// here: chain verification; no challenge of RFC 8555 or RFC 8737 rests on it.
+// Opens TCP and TLS connections to the host being validated.
+// Invariant: connects to an address that the policy has just approved, never to a name.
+// Never here: chain verification, which no challenge of RFC 8555 or RFC 8737 relies on.
 
 import * as net from 'node:net';
 import * as tls from 'node:tls';
@@ -11,7 +11,7 @@ import { failed, type ProbeFailure, quoted, reasonOf, refused } from './failure.
 import type { ValidationLimits } from './limits.ts';
 import type { Resolver } from './resolver.ts';
 
-/** What every probe works with. */
+/** The dependencies that all probes share. */
 export interface ProbeTools {
   readonly resolver: Resolver;
   /** The address policy: why an address must not be connected to. */
@@ -21,12 +21,12 @@ export interface ProbeTools {
 
 export interface Connection<S extends net.Socket = net.Socket> {
   readonly socket: S;
-  /** `address:port` as it is written in a sentence. */
+  /** `address:port`, for messages. */
   readonly peer: string;
 }
 
 export interface TlsWishes {
-  /** What SNI carries; absent for a host without a name (RFC 6066 §3). */
+  /** The SNI name; absent for an IP address (RFC 6066 §3). */
   readonly serverName?: string;
   /** The only ALPN protocol offered. */
   readonly protocol: string;
@@ -47,7 +47,7 @@ export function connectTo(
   );
 }
 
-/** The same, and TLS on top, handshake done. Rejects with problem `tls` too. */
+/** Like `connectTo`, but also completes a TLS handshake. May also reject with problem `tls`. */
 export async function connectWithTls(
   tools: ProbeTools,
   attempt: Attempt,
@@ -134,12 +134,12 @@ async function allowedAddresses(
   );
 }
 
-/** The way out is told only where there is one. */
+/** Mentions the setting only if it could allow the address. */
 function described({ label, optional }: Refusal): string {
   return optional ? `${label}; the CA's operator can allow it in validation_networks` : label;
 }
 
-/** IPv6 first, then IPv4, and so on: one dead family costs one connection's wait. */
+/** Alternates IPv6 and IPv4, so that a broken family costs only one connection timeout. */
 function familiesInTurn(addresses: readonly string[]): readonly string[] {
   const ipv6 = addresses.filter((address) => address.includes(':'));
   const ipv4 = addresses.filter((address) => !address.includes(':'));
@@ -180,14 +180,14 @@ function handshake({ socket, peer }: Connection<tls.TLSSocket>): Promise<void> {
 }
 
 function handshakeFailure(peer: string, error: Error): ProbeFailure {
-  // OpenSSL's "…:error:0A000460:SSL routines:ssl3_read_bytes:tlsv1 alert …:../deps/…" in short.
+  // Shortens OpenSSL's "…:error:0A000460:SSL routines:ssl3_read_bytes:tlsv1 alert …:../deps/…".
   const told = /:SSL routines:[^:]*:([^:]+)/.exec(error.message)?.[1] ?? reasonOf(error);
   return failed('tls', `TLS handshake with ${peer} failed: ${quoted(told)}`);
 }
 
 let context: tls.SecureContext | undefined;
 
-/** One context for all: building it costs more than a handshake's own arithmetic. */
+/** One shared context, because building it costs more than a handshake's cryptography. */
 function withoutTrust(): tls.SecureContext {
   context ??= tls.createSecureContext({ ca: [], minVersion: 'TLSv1.2' });
   return context;

@@ -1,6 +1,6 @@
-// Whether a domain vouches for a mail: DKIM signatures (RFC 6376, RFC 8301, RFC 8463).
-// Invariant: a signature counts only if it is of exactly the domain that is asked about, and covers the
-// whole body, its sender and its subject.
+// Verifies a mail's DKIM signatures (RFC 6376, RFC 8301, RFC 8463).
+// Invariant: a signature counts only if it is by exactly the requested domain and covers the whole
+// body, the From header and the Subject header.
 
 import { createHash, createPublicKey, type KeyObject, verify } from 'node:crypto';
 import { errorMessage } from '../../core/lib/errors.ts';
@@ -8,7 +8,7 @@ import { quoted } from './failure.ts';
 import type { Entity, HeaderField } from './mail-message.ts';
 import { NoSuchRecord, type Resolver } from './resolver.ts';
 
-/** Why nobody vouches for it; `mayPass`: name servers may know more in a while. */
+/** Why verification failed. `mayPass`: the cause is DNS, so a later retry may succeed. */
 export interface Doubt {
   readonly reason: string;
   readonly mayPass?: true;
@@ -17,10 +17,10 @@ export interface Doubt {
 type Tags = ReadonlyMap<string, string>;
 type Canonical = (text: string) => string;
 
-/** Signatures of one mail that are looked at: each costs a question to name servers. */
+/** The maximum number of signatures checked per mail, since each costs a DNS query. */
 const MAX_SIGNATURES = 5;
 const WANTED = ['v', 'a', 'b', 'bh', 'd', 'h', 's'];
-/** What an answer to this CA consists of. */
+/** The header fields that a signature on a challenge reply must cover. */
 const COVERED = ['from', 'subject'];
 const ALGORITHMS: ReadonlyMap<string, string> = new Map([
   ['rsa-sha256', 'rsa'],
@@ -35,7 +35,7 @@ const MIN_BITS = 1024;
 /** A SubjectPublicKeyInfo up to the key (RFC 8410 §4). */
 const ED25519 = Buffer.from('302a300506032b6570032100', 'hex');
 
-/** Undefined when a signature of the domain is good. */
+/** Returns undefined if the mail has a valid signature by the domain. */
 export async function doubtOfDkim(
   mail: Entity,
   domain: string,
@@ -90,7 +90,7 @@ async function doubtOfOne(
     : { reason: `its DKIM signature does not verify with the key at ${place}` };
 }
 
-/** What is wrong with a signature, whatever it was made with. */
+/** Checks a signature's tags, independently of its key. */
 function faultOf(tags: Tags, nowMs: number): string | undefined {
   const missing = WANTED.find((tag) => !tags.has(tag));
   if (missing !== undefined) return `is missing the ${missing}= tag`;
@@ -108,7 +108,7 @@ function faultOf(tags: Tags, nowMs: number): string | undefined {
   return endSecs !== undefined && !(Number(endSecs) * 1000 > nowMs) ? 'has expired' : undefined;
 }
 
-/** The key of a signature, or why there is none (§3.6.1, §6.1.2). */
+/** Fetches a signature's public key, or returns why there is none (§3.6.1, §6.1.2). */
 async function keyAt(
   place: string,
   tags: Tags,
@@ -131,7 +131,7 @@ async function keyAt(
   const takesHash = listed(record.get('h') ?? 'sha256').includes('sha256');
   if (!isRight || !isForMail || !takesHash)
     return { reason: `the key at ${place} does not allow this algorithm or service` };
-  // Such mail is to be taken as if nobody had signed it.
+  // In test mode, the mail must be treated as unsigned.
   if (flags.includes('y')) return { reason: `the key at ${place} is in test mode (t=y)` };
   const signer = (tags.get('i') ?? '').toLowerCase().split('@').at(-1);
   if (flags.includes('s') && tags.has('i') && signer !== tags.get('d')!.toLowerCase()) {
@@ -154,7 +154,7 @@ function readKey(bytes: Buffer, isEdwards: boolean): KeyObject | undefined {
       const isRight = key.asymmetricKeyType === (isEdwards ? 'ed25519' : 'rsa');
       if (isRight && (isEdwards || bits >= MIN_BITS)) return key;
     } catch {
-      // It is of the other form, or of none.
+      // The key is in the other format, or is invalid.
     }
   }
   return undefined;
@@ -180,7 +180,7 @@ function signedNames(tags: Tags): readonly string[] {
   return listed(tags.get('h')).map((name) => name.toLowerCase());
 }
 
-/** §3.4: how header and body were made the same before they were signed. */
+/** §3.4: the canonicalization algorithms for the header and the body. */
 function canonicalsOf(
   text = 'simple/simple',
 ): readonly [Canonical | undefined, Canonical | undefined] {
@@ -222,7 +222,7 @@ function withoutEmptyEnd(text: string): string {
   return text.slice(0, end);
 }
 
-/** §3.2; undefined when it is no list of tags. */
+/** §3.2. Undefined if the text is not a valid tag list. */
 function readTags(text: string): Tags | undefined {
   const pairs = text.split(';').filter((part) => part.trim() !== '');
   const tags = new Map<string, string>();

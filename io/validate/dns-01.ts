@@ -1,6 +1,6 @@
-// The dns-01 challenge (RFC 8555 §8.4). Invariant: control is shown by one TXT record, among
-// however many, that equals the digest of the key authorization; a name and its wildcard share one
-// owner name, so several clients' values side by side are normal.
+// The dns-01 challenge (RFC 8555 §8.4). Invariant: validation succeeds if any one TXT record equals
+// the digest of the key authorization. A name and its wildcard share an owner name, so it is normal
+// to find several values there.
 
 import { createHash } from 'node:crypto';
 import type { ValidationRequest } from '../../core/contract/validation.ts';
@@ -10,7 +10,7 @@ import type { Resolver } from './resolver.ts';
 
 const LISTED_VALUES = 3;
 
-/** Resolves when the client has shown control; rejects with a ProbeFailure otherwise. */
+/** Resolves if the client has proved control; otherwise rejects with a ProbeFailure. */
 export async function probeDns01(
   { resolver }: { readonly resolver: Resolver },
   attempt: Attempt,

@@ -1,7 +1,7 @@
-// The dns-account-01 challenge (draft-ietf-acme-dns-account-label-03 §3): as dns-01, but each account
-// has an owner name of its own, so several clients can each delegate theirs for one domain.
-// Invariant: the label is made of the account URL as the client was told it, byte for byte.
-// Never here: what the record says (dns-01.ts).
+// The dns-account-01 challenge (draft-ietf-acme-dns-account-label-03 §3). Like dns-01, but each
+// account has its own owner name, so several clients can each delegate theirs for one domain.
+// Invariant: the label is derived from exactly the account URL that the client was given.
+// Never here: the record's content (dns-01.ts).
 
 import { createHash } from 'node:crypto';
 import type { ValidationRequest } from '../../core/contract/validation.ts';
@@ -13,7 +13,7 @@ import type { Resolver } from './resolver.ts';
 const BASE32 = 'abcdefghijklmnopqrstuvwxyz234567';
 const LABEL_BYTES = 10;
 
-/** Resolves when the client has shown control; rejects with a ProbeFailure otherwise. */
+/** Resolves if the client has proved control; otherwise rejects with a ProbeFailure. */
 export async function probeDnsAccount01(
   { resolver }: { readonly resolver: Resolver },
   attempt: Attempt,
@@ -29,7 +29,7 @@ export async function probeDnsAccount01(
       await requireDigest(resolver, attempt, owner, keyAuthorization);
       return;
     } catch (error) {
-      // §3.4: the client sees of which URL the name was made.
+      // §3.4: tell the client which account URL the name was derived from.
       failure ??= error instanceof ProbeFailure ? forAccount(error, url) : error;
     }
   }

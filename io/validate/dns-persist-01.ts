@@ -1,7 +1,7 @@
-// The dns-persist-01 challenge: a TXT record that stays names the CA and the account that may speak
-// for a domain. Which text of the draft this follows stands in core/acme/persistent-record.ts.
-// Invariant: one record alone has to say all that is needed; those of other CAs and what cannot be
-// read count for nothing. Never here: whether the record is over, which the core's clock decides.
+// The dns-persist-01 challenge: a persistent TXT record names the CA and the account that are
+// authorized for a domain. core/acme/persistent-record.ts says which draft this follows.
+// Invariant: a single record must meet every requirement. Malformed records and those of other CAs
+// are ignored. Never here: whether the record has expired, which the core's clock decides.
 
 import { createHash } from 'node:crypto';
 import type { ValidationRequest, WantedRecord } from '../../core/contract/validation.ts';
@@ -10,14 +10,14 @@ import { failed, ProbeFailure, quoted, refused } from './failure.ts';
 import { type IssueValue, isSameAccount, parseIssueValue, valuesOf } from './issue-value.ts';
 import type { Resolver } from './resolver.ts';
 
-/** §4.1: of these, one that stands in a record twice makes it none. */
+/** §4.1: a record that repeats one of these parameters is invalid. */
 const RECOGNIZED = ['accountdigest', 'policy', 'persistUntil'] as const;
 const LAST_SECOND = 2n ** 63n - 1n;
 
-/** What a record says of this account: when it ends, or why it does not count. */
+/** The record's expiry for this account, or the reason why it does not apply. */
 type Judgement = { readonly untilMs: number } | string;
 
-/** Resolves with the end of the record that lasts longest; rejects with a ProbeFailure. */
+/** Resolves with the latest expiry among the matching records; rejects with a ProbeFailure. */
 export async function probeDnsPersist01(
   { resolver }: { readonly resolver: Resolver },
   attempt: Attempt,
@@ -42,7 +42,7 @@ export async function probeDnsPersist01(
   throw failed('unauthorized', `TXT ${owner}: expected ${wanted}, but ${reasons}`);
 }
 
-/** Whoever has no record yet is told what to write. */
+/** If there is no record yet, the error tells the client what to publish. */
 async function textsAt(
   resolver: Resolver,
   owner: string,
@@ -65,7 +65,7 @@ function judge(
 ): Judgement {
   const value = parseIssueValue(text);
   if (value === undefined) return `${quoted(text)} is malformed`;
-  // §4.1: as it is written, and so in lower case.
+  // §4.1: compared exactly, so the record must be in lower case.
   if (!issuers.includes(value.issuer)) return `${quoted(value.issuer)} is a different CA`;
   const twice = RECOGNIZED.find((tag) => valuesOf(value, tag).length > 1);
   if (twice !== undefined) return `the record has ${twice} twice`;
@@ -81,7 +81,7 @@ function judge(
   return { untilMs: Number(until) * 1000 };
 }
 
-/** By `accountdigest`; a record without one names the account by its URL, once. */
+/** Matches by `accountdigest`. A record without one must name the account URL exactly once. */
 function isOfAccount(
   value: IssueValue,
   { accountUrl }: ValidationRequest,
@@ -93,7 +93,7 @@ function isOfAccount(
   return url !== undefined && others.length === 0 && isSameAccount(url, accountUrl);
 }
 
-/** §4.2: all that `accountdigest` may be, for each key and URL that the account has or had. */
+/** §4.2: every valid `accountdigest`, for each current or former account key and URL. */
 function digestsOf(
   { accountUrl, formerAccountUrls = [] }: ValidationRequest,
   { domain, thumbprints }: WantedRecord,
@@ -106,13 +106,13 @@ function digestsOf(
   );
 }
 
-/** §4.1, item 3: with `*` the record is good for any domain that has it. */
+/** §4.1, item 3: with `*` as the domain, the record is valid wherever it is published. */
 export function digestOf(domain: string, thumbprint: string, accountUrl: string): string {
   const hash = createHash('sha256').update(Uint8Array.of(domain.length));
   return `sha-256/${hash.update(domain + thumbprint + accountUrl).digest('base64url')}`;
 }
 
-/** In single quotes, for acme.sh shows an error up to the first double one. */
+/** Uses single quotes, because acme.sh truncates an error at the first double quote. */
 function exampleOf({ accountUrl }: ValidationRequest, { issuers, isWide }: WantedRecord): string {
   const policy = isWide ? '; policy=wildcard' : '';
   return `'${issuers[0]}; accounturi=${accountUrl}${policy}'`;

@@ -1,6 +1,6 @@
-// The email-reply-00 challenge (RFC 8823 §3.1): the mail that asks whoever reads it for an answer.
-// Invariant: all that others have chosen of it is the address it goes to. Never here: the answer
-// (mail-answer.ts), how often somebody is asked (core/acme/rules.ts).
+// The email-reply-00 challenge (RFC 8823 §3.1): sends the challenge email.
+// Invariant: the recipient address is the only part that the client controls.
+// Never here: the reply (mail-answer.ts), rate limits on sending (core/acme/rules.ts).
 
 import { createHash } from 'node:crypto';
 import { domainOf } from '../../core/contract/mail-address.ts';
@@ -9,21 +9,21 @@ import type { Attempt } from './attempt.ts';
 import { failed, quoted, reasonOf, refused } from './failure.ts';
 import { sendMail } from './mailer.ts';
 
-/** How mails leave. */
+/** The settings for outgoing mail. */
 export interface MailWay {
   readonly smtpUrl: string;
   readonly from: string;
-  /** Where answers go, unless they go to the sender. */
+  /** The address for replies, if it is not the sender's. */
   readonly replyTo?: string;
 }
 
-/** The same whoever sends it, so that a mail that was sent twice shows once. */
+/** The same on every node, so that a mail that is sent twice is shown only once. */
 export function messageIdOf(token: string, from: string): string {
   const digest = createHash('sha256').update(token).digest('hex').slice(0, 32);
   return `<${digest}@${domainOf(from)}>`;
 }
 
-/** Resolves once the mail server has taken the mail; rejects with a ProbeFailure. */
+/** Resolves once the mail server has accepted the mail; rejects with a ProbeFailure. */
 export async function askByEmailReply00(
   { mailWay }: { readonly mailWay?: MailWay },
   attempt: Attempt,
@@ -61,7 +61,7 @@ export async function askByEmailReply00(
   }
 }
 
-/** For people whose program does not know what to do with it. */
+/** The body, for people whose mail client does not handle the challenge automatically. */
 function textFor(address: string, server: string, token: string): string {
   return `Someone requested a certificate for ${address} from ${server}.
 

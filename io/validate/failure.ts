@@ -1,5 +1,5 @@
-// How a probe says no, and how foreign text gets into that sentence. Invariant: what leaves
-// `cleaned` is one line, bounded, without control characters.
+// Validation failures, and helpers for quoting untrusted text in their messages.
+// Invariant: `cleaned` returns one bounded line without control characters.
 
 import type { ValidationFailure } from '../../core/contract/validation.ts';
 import { errorCode, errorMessage } from '../../core/lib/errors.ts';
@@ -13,7 +13,7 @@ const QUOTE_CHARACTERS = 100;
 export class ProbeFailure extends Error {
   override readonly name = 'ProbeFailure';
   readonly problem: ValidationFailure;
-  /** True when trying again cannot help: policy refused, nothing was late. */
+  /** True if a retry cannot help, as when policy forbids the request. */
   readonly final: boolean;
 
   constructor(problem: ValidationFailure, detail: string, final: boolean) {
@@ -23,17 +23,17 @@ export class ProbeFailure extends Error {
   }
 }
 
-/** A failure another attempt may cure. */
+/** A transient failure, which a retry may fix. */
 export function failed(problem: ValidationFailure, detail: string): ProbeFailure {
   return new ProbeFailure(problem, detail, false);
 }
 
-/** A failure that stays. */
+/** A permanent failure. */
 export function refused(problem: ValidationFailure, detail: string): ProbeFailure {
   return new ProbeFailure(problem, detail, true);
 }
 
-/** Foreign bytes or text in double quotes, cleaned, and shortened to what a reader can use. */
+/** Untrusted bytes or text, sanitized, truncated and in double quotes. */
 export function quoted(
   content: Uint8Array | string,
   maxCharacters: number = QUOTE_CHARACTERS,
@@ -42,13 +42,13 @@ export function quoted(
   return `"${cleaned(text, maxCharacters)}"`;
 }
 
-/** One line of at most `maxCharacters`, with `?` for what a terminal or a log could obey. */
+/** One line of at most `maxCharacters`, with unprintable characters replaced by `?`. */
 export function cleaned(text: string, maxCharacters: number): string {
   const line = printable(text.slice(0, maxCharacters + 1), '?').trim();
   return line.length > maxCharacters ? `${line.slice(0, maxCharacters - 1)}…` : line;
 }
 
-/** The message of anything thrown; for Node's system errors the sentence behind the code. */
+/** The message of any thrown value. Node's system error codes are spelled out. */
 export function reasonOf(error: unknown): string {
   const code = errorCode(error);
   const sentence = code === undefined ? undefined : ownValue(SYSTEM_ERRORS, code);

@@ -1,6 +1,6 @@
-// The system's static host table (hosts(5)), which private networks lean on. Invariant: an answer
-// reflects the file as it is now: its stamp is looked at on every question, and it is read again
-// when the stamp has changed.
+// Reads the system's hosts file (hosts(5)), which private networks often rely on.
+// Invariant: lookups reflect the current file. Every lookup checks whether the file has changed,
+// and rereads it if so.
 
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { canonicalIp } from '../../core/contract/ip-address.ts';
@@ -13,7 +13,7 @@ export const HOSTS_FILE: string =
 /** Addresses by lower-case name, in the file's order and RFC 5952 form. */
 export type HostTable = ReadonlyMap<string, readonly string[]>;
 
-/** Tells whether a file changed since the last time it was asked. */
+/** Detects whether a file has changed since the last check. */
 export class FileStamp {
   readonly #path: string;
   #last = '';
@@ -55,7 +55,7 @@ export class HostsFile {
   }
 }
 
-/** Reads hosts(5) text. Lines that are no entry are skipped, as the system's resolver does. */
+/** Parses hosts(5) text. Invalid lines are skipped, as the system's resolver does. */
 export function parseHosts(text: string): HostTable {
   const table = new Map<string, string[]>();
   for (const line of text.split('\n')) {

@@ -1,8 +1,8 @@
-// The http-01 challenge (RFC 8555 §8.3; for IP addresses RFC 8738 §4). Invariant: control is shown
-// only by a 200 answer whose body, trailing white space aside, is the key authorization. What a
-// redirect led to is never quoted: it may be a page of a network that the client cannot see.
-// A small HTTP client of our own, because this is the hot path of issuance: one request on one
-// connection costs about a third of what node:http takes. Never here: certificate checks.
+// The http-01 challenge (RFC 8555 §8.3; RFC 8738 §4 for IP addresses). Invariant: validation needs
+// a 200 response whose body, ignoring trailing whitespace, is the key authorization. A body reached
+// by a redirect is never quoted, since it may come from a network that the client cannot access.
+// This is the hot path of issuance, so it has its own small HTTP client, which costs about a third
+// as much as node:http for a single request. Never here: certificate checks.
 
 import type { Socket } from 'node:net';
 import { canonicalIp } from '../../core/contract/ip-address.ts';
@@ -32,7 +32,7 @@ interface Reply {
 
 const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 
-/** Resolves when the client has shown control; rejects with a ProbeFailure otherwise. */
+/** Resolves if the client has proved control; otherwise rejects with a ProbeFailure. */
 export async function probeHttp01(
   tools: Http01Tools,
   attempt: Attempt,
@@ -108,7 +108,7 @@ function connect(tools: Http01Tools, attempt: Attempt, target: HttpTarget): Prom
   return connectWithTls(tools, attempt, host, port, { ...name, protocol: 'http/1.1' });
 }
 
-/** Sends one request and reads one answer. Rejects with a ProbeFailure. */
+/** Sends one request and reads one response. Rejects with a ProbeFailure. */
 function exchange(
   socket: Socket,
   text: string,

@@ -1,5 +1,5 @@
-// The body of an HTTP/1.1 answer (RFC 9112 §6, §7.1): counted, chunked, or up to the end of the
-// connection. Invariant: never keeps more than its limit; whoever sends more is cut off there.
+// Reads an HTTP/1.1 response body (RFC 9112 §6, §7.1): fixed-length, chunked, or ended by closing
+// the connection. Invariant: a body that exceeds the limit is truncated, so memory is bounded.
 
 import { failed } from './failure.ts';
 
@@ -31,11 +31,11 @@ export class BodyCollector {
   }
 }
 
-/** One way to tell where a body ends. */
+/** One way of delimiting a body. */
 export interface BodyFraming {
-  /** Takes what arrived; true when the body is complete. Throws a ProbeFailure on bad framing. */
+  /** Consumes a chunk; true once the body is complete. Throws a ProbeFailure on bad framing. */
   push(chunk: Buffer, body: BodyCollector): boolean;
-  /** The connection ended: undefined when that is fine, otherwise what is missing. */
+  /** Called when the connection closes. Returns what is missing, or undefined if nothing is. */
   ended(): string | undefined;
 }
 
@@ -123,7 +123,7 @@ export class ChunkedBody implements BodyFraming {
       this.#phase = 'size';
       return false;
     }
-    // RFC 9112 §7.1: hexadecimal digits, then extensions nobody needs.
+    // RFC 9112 §7.1: hexadecimal digits, then extensions, which are ignored.
     const size = /^([0-9a-fA-F]{1,8})[ \t]*(?:;.*)?$/.exec(line)?.[1];
     if (size === undefined) throw failed('connection', 'a chunk size in the response is malformed');
     this.#missing = Number.parseInt(size, 16);

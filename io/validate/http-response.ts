@@ -1,6 +1,6 @@
-// Reads one HTTP/1.1 answer as it arrives (RFC 9112): interim answers skipped, head, body.
-// Invariant: memory is bounded by the two limits whatever is sent; anything but a well-formed
-// answer is a ProbeFailure. Lines may end in a bare LF, which §2.2 allows and small servers send.
+// Incrementally parses one HTTP/1.1 response (RFC 9112), skipping interim responses.
+// Invariant: the head and body limits bound memory use, and a malformed response is a ProbeFailure.
+// Lines may end in a bare LF, which §2.2 allows and small servers send.
 
 import { failed, quoted } from './failure.ts';
 import {
@@ -15,9 +15,9 @@ export interface HttpAnswer {
   readonly status: number;
   /** By lower-case name; repeated fields joined with a comma (RFC 9110 §5.2). */
   readonly fields: ReadonlyMap<string, string>;
-  /** Empty unless the status is 200: nothing else's body is of interest. */
+  /** Empty unless the status is 200, since no other body is needed. */
   readonly body: Buffer;
-  /** True when the body was longer than the limit and is cut there. */
+  /** True if the body was truncated at the limit. */
   readonly truncated: boolean;
 }
 
@@ -41,7 +41,7 @@ export class ResponseReader {
     this.#body = new BodyCollector(limits.bodyBytes);
   }
 
-  /** Takes what arrived; the answer once it is complete. Throws a ProbeFailure. */
+  /** Consumes a chunk. Returns the response once it is complete. Throws a ProbeFailure. */
   push(chunk: Buffer): HttpAnswer | undefined {
     if (this.#framing !== undefined) return this.#pushBody(chunk);
     this.#pending = this.#pending.length === 0 ? chunk : Buffer.concat([this.#pending, chunk]);
@@ -52,7 +52,7 @@ export class ResponseReader {
     return this.#pushBody(rest);
   }
 
-  /** The connection ended; the answer when that is how it ends. Throws a ProbeFailure. */
+  /** Called on close. Returns the response if that completes it, or throws a ProbeFailure. */
   end(): HttpAnswer {
     if (this.#framing === undefined) {
       const seen = this.#headBytesSeen + this.#pending.length;
@@ -64,7 +64,7 @@ export class ResponseReader {
     return this.#answer();
   }
 
-  /** Reads heads up to the first that is not interim; what follows it, once it is there. */
+  /** Skips interim responses. Once the final head is complete, returns the bytes after it. */
   #takeHead(): Buffer | undefined {
     for (;;) {
       const text = this.#pending.toString('latin1', 0, this.#headBytes);
@@ -80,7 +80,7 @@ export class ResponseReader {
       this.#headBytesSeen += size;
       this.#head = parseHead(text.slice(0, end.index));
       this.#pending = this.#pending.subarray(size);
-      // RFC 9110 §15.2: any number of interim answers; 101 was not asked for and ends it.
+      // RFC 9110 §15.2: skip any number of interim responses. 101 was not requested, so is final.
       if (this.#head.status >= 200 || this.#head.status === 101) return this.#pending;
     }
   }
@@ -115,7 +115,7 @@ function parseHead(text: string): Head {
   return { status: Number(status), fields };
 }
 
-/** RFC 9112 §6.3: a transfer coding overrides a length; neither means until the end. */
+/** RFC 9112 §6.3: Transfer-Encoding overrides Content-Length; with neither, read until close. */
 function framingOf(fields: ReadonlyMap<string, string>): BodyFraming {
   const coding = fields.get('transfer-encoding');
   if (coding !== undefined) {
@@ -131,7 +131,7 @@ function framingOf(fields: ReadonlyMap<string, string>): BodyFraming {
   return new CountedBody(Number(first));
 }
 
-/** What does not begin like HTTP is refused at once, not after the attempt's time. */
+/** Rejects a response that does not start like HTTP immediately, without waiting for a timeout. */
 function refuseOtherProtocols(text: string): void {
   const start = 'HTTP/1.';
   if (!text.startsWith(start.slice(0, text.length)) && !text.startsWith(start)) {

@@ -1,6 +1,6 @@
-// Where an http-01 request goes, and where an answer may redirect it (RFC 8555 §8.3). Invariant:
-// only the two configured ports and only http and https are ever reached, whatever a Location
-// says. Never here: connections; addresses are judged when they are connected to.
+// The target of an http-01 request, and the redirects that it may follow (RFC 8555 §8.3).
+// Invariant: only http and https on the two configured ports are reached, whatever Location says.
+// Never here: connections. Addresses are checked at connection time.
 
 import { readDnsName } from '../../core/contract/identifier.ts';
 import { canonicalIp } from '../../core/contract/ip-address.ts';
@@ -27,7 +27,7 @@ export function challengeTarget(host: string, token: string, ports: HttpPorts): 
   return { scheme: 'http', host, port: ports.http, path };
 }
 
-/** The Host field: the port only where it is not the scheme's own (RFC 9110 §7.2). */
+/** The Host header, which omits the scheme's default port (RFC 9110 §7.2). */
 export function hostField({ scheme, host, port }: HttpTarget): string {
   return authority(host, port === DEFAULT_PORTS[scheme] ? undefined : port);
 }
@@ -37,9 +37,9 @@ export function urlOf(target: HttpTarget): string {
 }
 
 /**
- * Where `location` leads from `from`. A URL without a port means the configured port of its scheme.
- * `mayBeAddress`: IP literals are followed, which is for validating IP addresses only. Throws a
- * ProbeFailure for everything that is not followed.
+ * Resolves the redirect `location` against `from`. A URL without a port gets the configured port
+ * for its scheme. `mayBeAddress` allows IP literals, and is set only when validating an IP address.
+ * Throws a ProbeFailure if the redirect must not be followed.
  */
 export function redirectTarget(
   location: string,
@@ -84,6 +84,6 @@ function redirectHost(hostname: string, from: HttpTarget, mayBeAddress: boolean)
 }
 
 function refusal(from: HttpTarget, why: string): ProbeFailure {
-  // Until an ingress controller knows of a challenge, something else answers for it.
+  // Retryable: until an ingress controller learns of a challenge, another handler may redirect it.
   return failed('connection', `the redirect at ${urlOf(from)} ${why}`);
 }

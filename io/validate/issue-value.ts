@@ -1,18 +1,18 @@
-// The value that says who may issue: of CAA properties (RFC 8659 §4.2, RFC 8657), and of the TXT
-// record of dns-persist-01. Invariant: what the grammar does not allow is no value, but for the
-// semicolon that real zones end their lists with.
+// Parses the issue-value of CAA properties (RFC 8659 §4.2, RFC 8657) and dns-persist-01 records.
+// Invariant: anything outside the grammar is invalid, except for a trailing semicolon, which real
+// zones often have.
 
 import { accountIdIn } from '../../core/acme/account-url.ts';
 import { trimBlanks } from './blanks.ts';
 
 export interface IssueValue {
-  /** As it is written; empty when nobody may issue. */
+  /** Exactly as written; empty if no CA may issue. */
   readonly issuer: string;
   /** Tags in lower case. */
   readonly parameters: readonly (readonly [tag: string, value: string])[];
 }
 
-/** `[issuer-domain-name] [";" parameters]`, or undefined where it is none. */
+/** Parses `[issuer-domain-name] [";" parameters]`; undefined if it is malformed. */
 export function parseIssueValue(text: string): IssueValue | undefined {
   const [issuer = '', ...rest] = text.split(';').map(trimBlanks);
   if (issuer !== '' && !/^[a-z0-9]+(?:-+[a-z0-9]+)*(?:\.[a-z0-9]+(?:-+[a-z0-9]+)*)*$/i.test(issuer))
@@ -27,13 +27,13 @@ export function parseIssueValue(text: string): IssueValue | undefined {
   return { issuer, parameters };
 }
 
-/** Of the parameters with this name, in any letter case. */
+/** The values of the parameters with this name, ignoring case. */
 export function valuesOf({ parameters }: IssueValue, name: string): readonly string[] {
   const wanted = name.toLowerCase();
   return parameters.filter(([tag]) => tag === wanted).map(([, value]) => value);
 }
 
-/** RFC 8657 §3: a record may name the account by an address that the CA had. */
+/** RFC 8657 §3: a record may name the account under one of the CA's former URLs. */
 export function isSameAccount(url: string, wanted: string): boolean {
   const id = accountIdIn(url);
   return url === wanted || (id !== undefined && id === accountIdIn(wanted));

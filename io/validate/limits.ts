@@ -1,38 +1,38 @@
-// Every bound of the validators in one table: time, tries, sizes, how many at once. Invariant: all
-// of them are finite, and the relations between them hold or nothing starts. Never here: ports and
-// policy, which an operator configures.
+// All limits on validation: timeouts, retries, sizes and concurrency.
+// Invariant: every limit is finite, and inconsistent limits prevent startup.
+// Never here: ports and policy, which the operator configures.
 
 import { assert } from '../../core/lib/assert.ts';
 
 export interface ValidationLimits {
-  /** For one validation: waiting for its turn, and the attempt. */
+  /** The timeout for one validation, including its time in the queue. */
   readonly overallMs: number;
-  /** One attempt: names, connections, redirects, the answer and the CAA records. */
+  /** The timeout for one attempt: DNS, connections, redirects, the response and CAA. */
   readonly attemptMs: number;
-  /** One TCP connection to one address; then the next address has its turn. */
+  /** The timeout for connecting to one address before trying the next. */
   readonly connectMs: number;
-  /** The first wait for a DNS server; c-ares lengthens the later ones. */
+  /** The initial DNS timeout; c-ares increases it on retries. */
   readonly dnsTimeoutMs: number;
   readonly dnsTries: number;
-  /** How long addresses of one family wait for those of the other (RFC 8305 §3). */
+  /** How long to wait for the other address family once one has resolved (RFC 8305 §3). */
   readonly otherFamilyMs: number;
-  /** The pauses between attempts to have CAA answered while a client waits for its certificate. */
+  /** The delays between CAA retries while a client waits for its certificate. */
   readonly retryDelaysMs: readonly number[];
-  /** Attempts under way at one time. */
+  /** The maximum number of concurrent attempts. */
   readonly concurrent: number;
-  /** Attempts waiting for their turn; one more is refused. */
+  /** The maximum number of queued attempts; more are rejected. */
   readonly queued: number;
-  /** Validations that wait for the moment of their next attempt; one more is refused. */
+  /** The maximum number of validations waiting to retry; more are rejected. */
   readonly paused: number;
-  /** RFC 8555 §8.3 leaves the number open; ten is what the large authorities follow. */
+  /** RFC 8555 §8.3 sets no limit; the large public CAs follow ten. */
   readonly redirects: number;
   readonly addressesPerHost: number;
-  /** The status line and headers of one answer, interim answers included. */
+  /** The size of a response's status line and headers, including interim responses. */
   readonly headBytes: number;
-  /** A key authorization has some 90 bytes; what is longer than this cannot be one. */
+  /** A key authorization is about 90 bytes, so a longer body than this cannot be one. */
   readonly bodyBytes: number;
   readonly urlCharacters: number;
-  /** CNAMEs followed by ourselves, when the DNS server does not. */
+  /** How many CNAMEs we follow when the DNS server does not. */
   readonly cnames: number;
   /** CAA lookups sent at the same time while climbing the tree. */
   readonly caaLookups: number;
@@ -60,7 +60,7 @@ export const VALIDATION_LIMITS: ValidationLimits = {
   hostsFileBytes: 1_048_576,
 };
 
-/** The table with some numbers replaced. Throws when the numbers do not fit together. */
+/** The default limits with overrides. Throws if they are inconsistent. */
 export function validationLimits(changes: Partial<ValidationLimits> = {}): ValidationLimits {
   const limits = { ...VALIDATION_LIMITS, ...changes };
   const { retryDelaysMs, ...single } = limits;

@@ -1,7 +1,7 @@
-// Answers to the mails of email-reply-00 (RFC 8823 §3.2), as a mail server hands them over: which mail
-// one answers, who has written it, what it says, and whether that can be believed.
-// Invariant: what cannot be told for certain is a refusal that names the way on. Never here: whether the
-// answer is right (core/acme/mail-reply.ts).
+// Parses and authenticates a reply to an email-reply-00 challenge (RFC 8823 §3.2), as delivered by
+// a mail server: which challenge it answers, who sent it and the response that it contains.
+// Invariant: anything ambiguous is rejected, with a reason that says what to do.
+// Never here: whether the response is correct (core/acme/mail-reply.ts).
 
 import type { MailReplyCommand } from '../../core/acme/mail-reply.ts';
 import { readIdentifier } from '../../core/contract/identifier.ts';
@@ -17,7 +17,7 @@ export type MailAnswer = Omit<MailReplyCommand, 'kind'>;
 
 export interface Judge {
   readonly resolver: Pick<Resolver, 'texts'>;
-  /** The mail server whose Authentication-Results count; absent: DKIM signatures are checked here. */
+  /** The server whose Authentication-Results are trusted. If absent, DKIM is verified here. */
   readonly trusted?: string;
   /** The sender of our mails. */
   readonly from: string;
@@ -26,10 +26,10 @@ export interface Judge {
 
 export type AnswerReading =
   | { readonly ok: true; readonly value: MailAnswer }
-  /** `mayPass`: the same mail may be taken later. */
+  /** `mayPass`: the same mail may be accepted later. */
   | { readonly ok: false; readonly reason: string; readonly mayPass?: true };
 
-/** Of which a mail has one at most (RFC 5322 §3.6); with two, programs differ on which one counts. */
+/** Fields allowed only once (RFC 5322 §3.6). Given two, programs disagree on which one counts. */
 const SINGLE = ['from', 'subject', 'in-reply-to', 'content-type', 'content-transfer-encoding'];
 const MAX_VALUE = 2_000;
 const BEGIN = '-----BEGIN ACME RESPONSE-----';
@@ -59,7 +59,7 @@ export async function readAnswer(bytes: Uint8Array, judge: Judge): Promise<Answe
   return { ok: true, value: { ...answer, ...(response !== undefined && { response }) } };
 }
 
-/** Behind the label of the subject, however that was encoded and folded; what is before it is ignored. */
+/** The token after the subject's label, however encoded or folded. Any prefix is ignored. */
 function tokenIn(mail: Entity): string | undefined {
   const [subject = ''] = valuesOf(mail, 'subject');
   return /ACME:([\w-]+)/.exec(decodedWords(subject).replace(/\s+/g, ''))?.[1];
@@ -68,7 +68,7 @@ function tokenIn(mail: Entity): string | undefined {
 /** The one address in From, in canonical form. */
 function senderOf(mail: Entity): string | undefined {
   const [from = ''] = valuesOf(mail, 'from');
-  // Names of people can hold anything, also what looks like an address.
+  // A display name can contain anything, including text that looks like an address.
   const bare = from
     .replace(/"(?:[^"\\]|\\.)*"/g, ' ')
     .replace(/\([^()]*\)/g, ' ')
@@ -78,13 +78,13 @@ function senderOf(mail: Entity): string | undefined {
   return reading.ok ? reading.value.value : undefined;
 }
 
-/** What speaks against it, whoever vouches for it. */
+/** A reason to reject the mail, regardless of who signed it. */
 function faultOf(mail: Entity, token: string, from: string): string | undefined {
-  // §3.2, item 6: whoever is on a list could answer for it.
+  // §3.2, item 6: any subscriber could reply on behalf of a list.
   if (mail.fields.some(({ name }) => name.startsWith('list-')))
     return 'it was sent through a mailing list';
   const [answered = ''] = valuesOf(mail, 'in-reply-to');
-  // Some mail services give messages another id on their way, so that only our own ones tell.
+  // Some mail services rewrite the Message-ID in transit, so compare only ids from our domain.
   const ours = messageIdOf(token, from);
   const isOfOurs = answered.endsWith(ours.slice(ours.indexOf('@')));
   return isOfOurs && answered !== ours
@@ -102,13 +102,13 @@ async function doubtOf(
   return { reason: `${trusted} does not report a valid DKIM signature from ${domain}` };
 }
 
-/** §3.2, item 7: the digest between two lines, which may be broken anywhere. */
+/** §3.2, item 7: the digest between the two marker lines. It may be wrapped anywhere. */
 function responseIn(text: string): string | undefined {
   const lines = text.split(/\r?\n/).map((line) => line.trim());
   const start = lines.indexOf(BEGIN);
   const end = lines.indexOf(END, start);
   if (start === -1 || end === -1) return undefined;
-  // Some clients write the padding, which base64url has not here.
+  // Some clients add padding, although this base64url has none.
   return lines
     .slice(start + 1, end)
     .join('')

@@ -1,10 +1,10 @@
-// Mails as they are handed over (RFC 5322, RFC 2045 to 2047): header fields, and the plain text in them.
-// Invariant: one byte is one character, so that what was signed can be found again; sizes, depth and
-// counts are bounded. Never here: what a mail is about, who vouches for it (dkim.ts).
+// Parses an email (RFC 5322, RFC 2045 to 2047) into its header fields and plain text parts.
+// Invariant: each byte maps to one character, so the signed bytes can be recovered. Sizes, depth
+// and counts are bounded. Never here: what a mail means, or who signed it (dkim.ts).
 
 import { trimBlanks } from './blanks.ts';
 
-/** A header field; `raw` has its name, its folds and the end of its last line. */
+/** A header field. `raw` includes the name, any folding and the final line break. */
 export interface HeaderField {
   /** In lower case. */
   readonly name: string;
@@ -21,14 +21,14 @@ export interface Entity {
 
 const MAX_FIELDS = 500;
 const MAX_HEADER = 128 * 1024;
-/** Of parts within parts, and of all parts of a mail. */
+/** Limits on the nesting depth and the total number of MIME parts. */
 const MAX_DEPTH = 8;
 const MAX_PARTS = 100;
-/** What a local delivery writes before a mail: `From alice@example.com Mon Dec 21 …`. */
+/** The line that local delivery prepends: `From alice@example.com Mon Dec 21 …`. */
 const ENVELOPE = /^From [^\r\n]*\r\n/;
 const FIELD = /^([!-9;-~]+)[ \t]*:/;
 
-/** Reads a mail whose lines end with CRLF or LF; the reason otherwise. */
+/** Parses a mail with CRLF or LF line endings, or returns the reason why it cannot. */
 export function readMail(bytes: Uint8Array): Entity | string {
   const text = Buffer.from(bytes).toString('latin1').replace(/\r?\n/g, '\r\n');
   return readEntity(text.replace(ENVELOPE, ''));
@@ -39,7 +39,7 @@ export function valuesOf({ fields }: Entity, name: string): readonly string[] {
   return fields.filter((field) => field.name === name).map(({ value }) => value);
 }
 
-/** What its parts of type text/plain say, attachments left out. */
+/** The content of the text/plain parts, excluding attachments. */
 export function plainTexts(mail: Entity): readonly string[] {
   const texts: string[] = [];
   let parts = 0;
@@ -67,7 +67,7 @@ export function decodedWords(text: string): string {
 }
 
 function readEntity(text: string): Entity | string {
-  // Without an empty line all of it is header, and without a header all of it is body.
+  // Without an empty line, everything is header. If it starts with one, everything is body.
   const end = text.startsWith('\r\n') ? -2 : text.indexOf('\r\n\r\n');
   const header = end === -1 ? text : text.slice(0, end + 2);
   if (header.length > MAX_HEADER) return 'its header is too long';
@@ -87,7 +87,7 @@ function boundaryIn(type: string): string | undefined {
   return quoted ?? plain;
 }
 
-/** RFC 2046 §5.1.1: what stands before the first boundary and behind the last one is no part. */
+/** RFC 2046 §5.1.1: text before the first boundary and after the last one is ignored. */
 function partsOf(body: string, boundary: string | undefined): readonly Entity[] {
   if (boundary === undefined || boundary === '') return [];
   const [, ...sections] = `\r\n${body}`.split(`\r\n--${boundary}`);

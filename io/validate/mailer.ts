@@ -1,5 +1,5 @@
-// Hands mails to the mail server of the operator. Invariant: a password goes in clear to this machine
-// alone; nothing in a mail names a file or a URL that is read.
+// Sends email through the operator's SMTP server. Invariant: a password is sent in cleartext only
+// to loopback, and a mail's content can never cause a file or URL to be read.
 
 import type { SendMailOptions, Transporter } from 'nodemailer';
 import { isLoopbackHost } from './own-addresses.ts';
@@ -11,14 +11,14 @@ export type Mail = Pick<
   'from' | 'to' | 'replyTo' | 'subject' | 'text' | 'messageId' | 'headers'
 >;
 
-/** Resolves once the server has taken it. `started` gets what ends it before. */
+/** Resolves once the server has accepted the mail. `started` receives a handle to abort it. */
 export async function sendMail(
   smtpUrl: string,
   mail: Mail,
   started: (transport: { readonly destroy: () => void }) => void = () => {},
 ): Promise<void> {
   const { username, protocol, hostname } = new URL(smtpUrl);
-  // Most servers send no mails: it is read when the first one has to go.
+  // Loaded on first use, because most servers never send mail.
   const { createTransport } = await import('nodemailer');
   const transport: Transporter = createTransport({
     url: smtpUrl,

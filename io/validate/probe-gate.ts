@@ -1,8 +1,8 @@
-// How many attempts run at once, and who is next: first come, first served. Invariant: at most
-// `concurrent` hold a place and at most `queued` wait; nobody waits longer than they said they
-// would.
+// A first-come, first-served semaphore that limits concurrent validation attempts.
+// Invariant: at most `concurrent` callers hold a slot and at most `queued` wait. No caller waits
+// longer than its timeout.
 
-/** `entered`: the caller holds a place and must leave it. The others hold nothing. */
+/** `entered`: the caller holds a slot and must call `leave`. Otherwise it holds nothing. */
 export type Admission = 'entered' | 'full' | 'late' | 'closed';
 
 interface Waiter {
@@ -13,7 +13,7 @@ interface Waiter {
 export class ProbeGate {
   readonly #concurrent: number;
   readonly #queued: number;
-  // A Set keeps the order of arrival, and lets the one in the middle give up cheaply.
+  // A Set keeps arrival order, and makes it cheap to remove a waiter that times out.
   readonly #waiting = new Set<Waiter>();
   #inside = 0;
   #closed = false;
@@ -23,7 +23,7 @@ export class ProbeGate {
     this.#queued = queued;
   }
 
-  /** Waits for a place, at most `patienceMs`. */
+  /** Waits up to `patienceMs` for a slot. */
   async enter(patienceMs: number): Promise<Admission> {
     if (this.#closed) return 'closed';
     if (this.#inside < this.#concurrent) {
@@ -43,7 +43,7 @@ export class ProbeGate {
     });
   }
 
-  /** Gives the place to the one who has waited longest. */
+  /** Passes the slot to the longest-waiting caller. */
   leave(): void {
     for (const next of this.#waiting) {
       this.#release(next, 'entered');
@@ -52,7 +52,7 @@ export class ProbeGate {
     this.#inside--;
   }
 
-  /** Sends everyone who waits away, and lets nobody in again. */
+  /** Turns away all waiting and future callers. */
   close(): void {
     this.#closed = true;
     for (const waiter of [...this.#waiting]) this.#release(waiter, 'closed');

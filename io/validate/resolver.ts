@@ -1,9 +1,9 @@
-// DNS for the validators (RFC 1035): addresses, TXT and CAA records, straight from the configured
+// DNS lookups for validation (RFC 1035): addresses, TXT and CAA, sent directly to the configured
 // servers. Invariant: nothing is cached, because a validation must see what is published now, and
-// names are always absolute: no search list ever turns one name into another.
-// Without configured servers the system's are used (/etc/resolv.conf), and its hosts file comes
-// first for addresses. Not getaddrinfo: that applies search lists, cannot be cancelled and blocks
-// threads the rest of the process needs.
+// names are always absolute, so no search list applies.
+// If no servers are configured, the system's are used (/etc/resolv.conf), and addresses are looked
+// up in the hosts file first. getaddrinfo is avoided because it applies search lists, cannot be
+// cancelled and blocks threads that the rest of the process needs.
 
 import { promises as dns } from 'node:dns';
 import { canonicalIp } from '../../core/contract/ip-address.ts';
@@ -16,7 +16,7 @@ import { FileStamp, HOSTS_FILE, HostsFile } from './hosts-file.ts';
 import type { ValidationLimits } from './limits.ts';
 import { isLoopbackHost, ownAddresses } from './own-addresses.ts';
 
-/** A server has answered that there is none. */
+/** The server answered that no such record exists. */
 export class NoSuchRecord extends ProbeFailure {}
 
 /** All methods reject with a ProbeFailure of problem `dns`. */
@@ -27,7 +27,7 @@ export interface Resolver {
   texts(name: string): Promise<readonly string[]>;
   /** The CAA record set at `name`; empty when there is none or no such name. */
   caa(name: string): Promise<readonly CaaProperty[]>;
-  /** Fails what is under way. */
+  /** Fails all lookups in flight. */
   cancel(): void;
 }
 
@@ -36,14 +36,14 @@ export interface ResolverOptions {
   readonly dnsServers?: readonly string[];
   readonly limits: ValidationLimits;
   readonly hostsFile?: string;
-  /** Under which others know this machine. Default: those of its network interfaces. */
+  /** This machine's externally visible addresses. Default: those of its network interfaces. */
   readonly ownAddresses?: () => readonly string[];
 }
 
 const DNS_PORT = 53;
 const RESOLV_CONF = '/etc/resolv.conf';
 
-/** Codes of c-ares as sentences. */
+/** Messages for c-ares error codes. */
 const DNS_ERRORS: Readonly<Record<string, string>> = {
   ENOTFOUND: 'the name does not exist (NXDOMAIN)',
   ENODATA: 'no such record',
@@ -70,7 +70,7 @@ class CaresResolver implements Resolver {
   readonly #ownAddresses: () => readonly string[];
   readonly #resolvConf = new FileStamp(RESOLV_CONF);
   #channel: dns.Resolver;
-  /** One answer that c-ares takes for malformed ends whatever else it is asked at that moment. */
+  /** A separate channel: a response that c-ares finds malformed aborts all queries in flight. */
   #caaChannel: dns.Resolver;
 
   constructor(options: ResolverOptions) {
@@ -104,8 +104,8 @@ class CaresResolver implements Resolver {
   }
 
   /**
-   * What the hosts file says. Many systems give a machine's own name to loopback there, where only
-   * the machine itself finds it: the addresses that others know it by are added.
+   * Looks the name up in the hosts file. Many systems map their own host name to loopback there, so
+   * in that case the machine's external addresses are added.
    */
   #fixedAddresses(name: string): readonly string[] {
     const found = this.#hosts.addresses(name);
@@ -143,7 +143,7 @@ class CaresResolver implements Resolver {
     }
   }
 
-  /** c-ares takes an empty value for a mistake. */
+  /** The fallback for CAA records with an empty value, which c-ares rejects as malformed. */
   async #plainCaa(channel: dns.Resolver, name: string): Promise<readonly CaaProperty[]> {
     const [server = ''] = channel.getServers();
     const address = parseHostPort(server) ?? { host: server, port: DNS_PORT };
@@ -159,7 +159,7 @@ class CaresResolver implements Resolver {
     this.#caaChannel.cancel();
   }
 
-  /** A resolver that answers TXT with a bare CNAME leaves the following to us. */
+  /** If a resolver answers a TXT query with only a CNAME, we must follow it ourselves. */
   async #cname(name: string): Promise<string | undefined> {
     try {
       return (await this.#current().resolveCname(name))[0];
@@ -182,9 +182,9 @@ class CaresResolver implements Resolver {
 }
 
 /**
- * Node gives `{critical: flags, [tag]: value}`, and from 24 on `type: 'CAA'` between them. So
- * each member that is not Node's own counts as a property, wherever it stands: one that is added
- * some day can hide no record that forbids us. A tag that Node's own members hide is unknown.
+ * Node returns `{critical: flags, [tag]: value}`, plus `type: 'CAA'` from version 24. Every other
+ * member counts as a property, whatever its position, so that a member added in a future version
+ * cannot hide a record that forbids issuance. A tag shadowed by Node's own members is unknown.
  */
 export function readCaaRecord(record: object): readonly CaaProperty[] {
   const { critical: flags, type: _, ...properties } = record as Record<string, unknown>;
@@ -199,8 +199,8 @@ export function readCaaRecord(record: object): readonly CaaProperty[] {
 }
 
 /**
- * All answers, or those that are there soon after the first good one (RFC 8305 §3): some firewalls
- * and balancers drop questions for AAAA and answer those for A.
+ * Waits for all lookups, but only briefly once one has succeeded (RFC 8305 §3), because some
+ * firewalls and load balancers answer A queries and drop AAAA queries.
  */
 function answersOf(
   lookups: readonly Promise<readonly string[] | Error>[],
@@ -225,7 +225,7 @@ function answersOf(
 }
 
 function noAddress(name: string, ipv6: unknown, ipv4: unknown): ProbeFailure {
-  // A server that failed says more than one that has no such record.
+  // A server failure is more informative than a missing record.
   const errors = [ipv4, ipv6].filter((answer) => answer instanceof Error);
   const telling = errors.find((error) => !isAbsence(error));
   if (telling !== undefined) return lookupFailure('A and AAAA', name, telling);

@@ -26,7 +26,7 @@ const DNS_NAME = 0x82;
 const IP_ADDRESS = 0x87;
 const LISTED_NAMES = 3;
 
-/** Resolves when the client has shown control; rejects with a ProbeFailure otherwise. */
+/** Resolves if the client has proved control; otherwise rejects with a ProbeFailure. */
 export async function probeTlsAlpn01(
   tools: TlsAlpn01Tools,
   attempt: Attempt,
@@ -44,7 +44,7 @@ export async function probeTlsAlpn01(
   if (flaw !== undefined) throw failed('incorrectResponse', `${place}: the certificate ${flaw}`);
 }
 
-/** The name to indicate: RFC 8738 §6 puts the reverse-mapping name where there is no other. */
+/** The SNI name. For an IP address it is the reverse-mapping name (RFC 8738 §6). */
 export function serverNameOf({ type, value }: Identifier): string {
   if (type === 'dns') return value;
   const bytes = ipToBytes(value)!;
@@ -68,7 +68,7 @@ function signsItself(certificate: X509Certificate): boolean {
   return certificate.verify(certificate.publicKey);
 }
 
-/** What RFC 8737 §3 asks for and the certificate lacks, to follow "the certificate". */
+/** How the certificate violates RFC 8737 §3, phrased to follow "the certificate". */
 function flawOf(
   certificate: ChallengeCertificate & { readonly signed: boolean },
   identifier: Identifier,

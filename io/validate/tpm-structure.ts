@@ -1,7 +1,7 @@
-// Structures of TPM 2.0 as far as an attested key needs them (TPM 2.0 Library, Part 2: §10.12, §11.3,
-// §12.2): what a key is, and what a TPM has certified of it.
-// Invariant: a structure is read to its last byte, or refused. Never here: signatures, and whether what a
-// structure says is enough.
+// Parses the TPM 2.0 structures needed for key attestation (TPM 2.0 Library, Part 2: §10.12, §11.3,
+// §12.2): the public key, and the TPM's certification of it.
+// Invariant: a structure is either parsed to its last byte or rejected.
+// Never here: verifying signatures, or deciding whether an attestation is acceptable.
 
 import { createPublicKey, hash, type KeyObject } from 'node:crypto';
 import { concatBytes, toBase64Url } from '../../core/lib/bytes.ts';
@@ -38,15 +38,15 @@ export interface TpmKey {
   readonly publicKey: KeyObject;
   /** TPMA_OBJECT (§8.3). */
   readonly attributes: number;
-  /** Its name (Part 1 §16): the hash of the structure, after the number of the hash. */
+  /** The key's Name (Part 1 §16): the hash algorithm's id, then the hash of the structure. */
   readonly name: Uint8Array;
 }
 
 /** TPMS_ATTEST (§10.12.12) of TPM2_Certify. */
 export interface Certified {
-  /** What whoever asked for it wanted in it. */
+  /** Data supplied by the caller of TPM2_Certify. */
   readonly extraData: Uint8Array;
-  /** Of the key that was certified. */
+  /** The Name of the certified key. */
   readonly name: Uint8Array;
 }
 
@@ -54,7 +54,7 @@ export interface Certified {
 export interface TpmSignature {
   readonly hash: string;
   readonly kind: 'rsa' | 'ec';
-  /** With ECDSA in DER, as certificates have it. */
+  /** ECDSA signatures are DER-encoded, as in certificates. */
   readonly bytes: Uint8Array;
 }
 
@@ -64,7 +64,7 @@ export function readTpmKey(bytes: Uint8Array): TpmKey {
   const nameHash = reader.number(2);
   const attributes = reader.number(4);
   reader.sized();
-  // A key that signs has no cipher of its own.
+  // A signing key has no symmetric algorithm.
   if (reader.number(2) !== ALG.null) refuse('the attested key is a storage key');
   const scheme = reader.number(2);
   if (scheme !== ALG.null && scheme !== ALG.rsaes) reader.number(2);
@@ -84,7 +84,7 @@ export function readCertified(bytes: Uint8Array): Certified {
   if (reader.number(2) !== ATTEST_CERTIFY) refuse('"certInfo" does not certify a key');
   reader.sized();
   const extraData = reader.sized();
-  // Its clock, how often it was reset and restarted, whether that is safe, and its firmware.
+  // Skip clock, resetCount, restartCount, safe and firmwareVersion.
   reader.take(8 + 4 + 4 + 1 + 8);
   const name = reader.sized();
   reader.sized();
@@ -127,7 +127,7 @@ function ecKey(reader: TpmReader): KeyObject {
   return createPublicKey({ key: { kty: 'EC', crv, x: x!, y: y! }, format: 'jwk' });
 }
 
-/** With the leading zeros that some TPMs leave out. */
+/** Restores the leading zeros that some TPMs omit. */
 function padded(number: Uint8Array, length: number): Uint8Array {
   if (number.length >= length) return number;
   return concatBytes(new Uint8Array(length - number.length), number);
@@ -157,7 +157,7 @@ class TpmReader {
     return this.take(length).reduce((sum, byte) => sum * 256 + byte, 0);
   }
 
-  /** TPM2B: bytes after their number. */
+  /** TPM2B: length-prefixed bytes. */
   sized(): Uint8Array {
     return this.take(this.number(2));
   }

@@ -1,6 +1,6 @@
-// The validator: proves control of identifiers over the network (RFC 8555 §8, RFC 8737, RFC 8738)
-// and asks CAA for permission (RFC 8659). Invariant: every request ends in a ValidationResult
-// within its overall time; nothing is thrown, and at most `concurrent` attempts run at once.
+// Validates control of identifiers over the network (RFC 8555 §8, RFC 8737, RFC 8738) and checks
+// CAA (RFC 8659). Invariant: every request yields a ValidationResult within its overall timeout,
+// nothing is thrown, and at most `concurrent` attempts run at once.
 
 import { readIdentifier } from '../../core/contract/identifier.ts';
 import { canonicalIp } from '../../core/contract/ip-address.ts';
@@ -26,13 +26,13 @@ import { createResolver, type Resolver } from './resolver.ts';
 import { probeTlsAlpn01, type TlsAlpn01Tools } from './tls-alpn-01.ts';
 
 export interface ValidatorOptions {
-  /** Where http-01 asks, and the only port an http redirect may lead to. Default 80. */
+  /** The port for http-01, and the only port that an http redirect may lead to. Default 80. */
   readonly httpPort?: number;
   /** Where tls-alpn-01 connects. Default 443. */
   readonly tlsAlpnPort?: number;
   /** The only port an https redirect may lead to. Default: `tlsAlpnPort`. */
   readonly httpsPort?: number;
-  /** Which private, loopback and link-local addresses are probed too, as one's own hosts need. */
+  /** The private, loopback and link-local addresses that may be contacted, for internal hosts. */
   readonly allowPrivateIps: Allowed;
   /** `address:port`; without any, the system's hosts file and DNS servers. */
   readonly dnsServers?: readonly string[];
@@ -47,20 +47,20 @@ export interface Validator {
   validate(request: ValidationRequest): Promise<ValidationResult>;
   /** Whether CAA allows all of these now. Never rejects. */
   permit(questions: readonly CaaQuestion[]): Promise<ValidationResult>;
-  /** Puts another `allowPrivateIps` in force. */
+  /** Replaces the `allowPrivateIps` option. */
   allowPrivateIps(allowed: Allowed): void;
-  /** From now on challenges by mail go this way, or not at all. */
+  /** Sets how challenge emails are sent. Undefined disables them. */
   sendBy(way: MailWay | undefined): void;
-  /** The name servers that are asked. */
+  /** The resolver used for validation. */
   readonly resolver: Resolver;
-  /** Ends everything under way with `serverInternal`, and refuses what comes later. */
+  /** Fails all requests in flight with `serverInternal`, and rejects later ones. */
   close(): void;
 }
 
 type Tools = Http01Tools & TlsAlpn01Tools & { readonly mailWay?: MailWay };
 /** What one attempt does; it rejects with a ProbeFailure. */
 type Work<T = void> = (attempt: Attempt) => Promise<T>;
-/** What a probe may say of what it found. */
+/** Extra data that a successful probe may return. */
 type Finding = Omit<Extract<ValidationResult, { ok: true }>, 'ok'>;
 
 const PROBES: Readonly<
@@ -149,8 +149,8 @@ class NetworkValidator implements Validator {
   }
 
   /**
-   * Attempt after attempt while a client waits, until one succeeds, one is final, or tries or time
-   * run out.
+   * Retries while a client waits, until an attempt succeeds or fails permanently, or the retries or
+   * the time run out.
    */
   async #prove(work: Work): Promise<void> {
     const { limits } = this.#tools;
@@ -169,7 +169,7 @@ class NetworkValidator implements Validator {
     }
   }
 
-  /** A place is held during an attempt only, so that slow failures do not crowd out the others. */
+  /** A slot is held only during an attempt, so that slow failures do not starve other requests. */
   async #tryOnce<T>(work: Work<T>, end: number): Promise<T> {
     const admission = await this.#gate.enter(Math.max(1, end - performance.now()));
     if (admission === 'closed') throw shuttingDown();
@@ -185,10 +185,10 @@ class NetworkValidator implements Validator {
   }
 
   async #probe(attempt: Attempt, request: ValidationRequest): Promise<Finding> {
-    // Asked at the same time, told in this order: a client first wants to know its own mistake.
+    // Both checks run concurrently, but a challenge failure is reported before a CAA failure.
     const caa = checkCaa(this.#tools, attempt, request);
     caa.catch(() => undefined);
-    // Nobody is to get a mail for nothing.
+    // Do not send an email if CAA forbids issuance anyway.
     if (request.type === 'email-reply-00') await caa;
     const tools = { ...this.#tools, ...(this.#mailWay && { mailWay: this.#mailWay }) };
     const found = await PROBES[request.type](tools, attempt, request);
@@ -223,7 +223,7 @@ async function resultOf(act: () => Promise<Finding>): Promise<ValidationResult> 
   }
 }
 
-/** Guards what goes into a request line or a DNS question; the core never asks for less. */
+/** Checks values that go into a request line or DNS query. The core's requests always pass. */
 function checkRequest({ type, identifier, wildcard, token }: ValidationRequest): void {
   if (!Object.hasOwn(PROBES, type)) throw refused('serverInternal', 'unknown challenge type');
   const { type: kind, value } = identifier;
@@ -237,7 +237,7 @@ function checkRequest({ type, identifier, wildcard, token }: ValidationRequest):
   if (!/^[A-Za-z0-9_-]{1,256}$/.test(token)) {
     throw refused('serverInternal', 'the token is not base64url');
   }
-  // RFC 8555 §8.3, RFC 8737 §3: one host says nothing about all names below it.
+  // RFC 8555 §8.3, RFC 8737 §3: control of one host does not prove control of its subdomains.
   if (wildcard && !isForDomains(type)) {
     throw refused('rejectedIdentifier', `${type} cannot validate a wildcard name`);
   }
