@@ -7,21 +7,22 @@ import type { WorldView } from '../world/world.ts';
 
 export type Observed<K extends ObservationKind> = Extract<Observation, { kind: K }>;
 
-export interface Violation {
+/** A violation as a checker reports it. */
+export interface Finding {
   /** The violated invariant as a sentence: "nothing acknowledged is lost". */
   readonly promise: string;
-  readonly checker: string;
   readonly nodes: readonly number[];
-  readonly atUs: number;
+  /** The record concerned, as `kind/id`. */
+  readonly record?: string;
   /** A short explanation of how it happened, oldest event first. */
   readonly explanation: readonly string[];
 }
 
-/** A violation as a checker reports it; the run adds the checker's name and the time. */
-export interface Finding {
-  readonly promise: string;
-  readonly nodes: readonly number[];
-  readonly explanation: readonly string[];
+export interface Violation extends Finding {
+  readonly checker: string;
+  readonly atUs: number;
+  /** The number of the last event before the violation was found, as in `--trace`. */
+  readonly event: number;
 }
 
 export interface Checker {

@@ -75,7 +75,8 @@ export class Recorder {
   }
 
   report(checker: string, finding: Finding): void {
-    this.violations.push({ ...finding, checker, atUs: this.#world.nowUs });
+    const event = this.#events - 1;
+    this.violations.push({ ...finding, checker, atUs: this.#world.nowUs, event });
   }
 
   count(name: string, by: number = 1): void {
