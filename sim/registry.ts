@@ -12,10 +12,16 @@ import type { MarkName } from './check/marks.ts';
 import { CHECKERS } from './invariant/all.ts';
 import { KV } from './kv/workload.ts';
 import { planFaults } from './plan/faults.ts';
+import { inBursts, planAbsences } from './plan/long-runs.ts';
 import { planMembers } from './plan/members.ts';
 import type { Options } from './plan/options.ts';
 import { type Plan, type Planner, planOf } from './plan/plan.ts';
-import { disabledOptions, type WorkloadName } from './plan/workload.ts';
+import {
+  disabledOptions,
+  type WorkloadChoice,
+  type WorkloadName,
+  workloadFor,
+} from './plan/workload.ts';
 import type { Setup } from './run.ts';
 import type { ActorFactory } from './world/world.ts';
 
@@ -69,16 +75,24 @@ export const REQUIRED_MARKS: readonly MarkName[] = [
   'a backup was put back',
   'a node came back empty',
   'a disk lost a record',
+  'tombstones were purged',
+  'a full reconciliation ran',
+  'an expired order was swept',
+  'the nonce window wrapped',
+  'a cursor was invalidated',
+  'records were settled',
+  'the write slot of the log was taken over',
 ];
 export const REQUIRED_MARKS_SEEDS = 100;
 
-/** The plan for a seed, using the default planners. */
+/** The plan for a seed, using the default planners. With `any`, the seed picks the workload. */
 export function defaultPlan(
   seed: number,
   overrides: Partial<Options> = {},
-  workload: WorkloadName = 'acme',
+  wanted: WorkloadChoice = 'acme',
 ): Plan {
-  const { planners } = workloadOf({ workload });
+  const workload = wanted === 'any' ? workloadFor(seed, overrides) : wanted;
+  const planners = [...workloadOf({ workload }).planners.map(inBursts), planAbsences];
   const plan = planOf(seed, { ...overrides, ...disabledOptions(workload) }, planners);
   return workload === 'acme' ? plan : { ...plan, workload };
 }

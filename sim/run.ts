@@ -14,6 +14,7 @@ import { Simulation } from './simulation.ts';
 import { Recorder, type TraceSink } from './trace/recorder.ts';
 import { soundBuild } from './world/build.ts';
 import type { Environment } from './world/environment.ts';
+import { withLimits } from './world/limits.ts';
 import type { Build } from './world/machine.ts';
 import type { Actor, ActorFactory } from './world/world.ts';
 
@@ -53,6 +54,10 @@ const FAULTS: ReadonlySet<Decision['kind']> = new Set<Fault['kind']>([
 ]);
 
 export function run(plan: Plan, cast: Setup): Result {
+  return withLimits(plan.options, () => execute(plan, cast));
+}
+
+function execute(plan: Plan, cast: Setup): Result {
   const { options, seed } = plan;
   const recorder = new Recorder(
     options.liars > 0 ? cast.checkers.filter((make) => !make().believesPeers) : cast.checkers,

@@ -2,15 +2,11 @@
 // of a write or a message then depends on what changed, not on how many origins ever existed.
 // Invariant: vectors and their layers are never mutated, and layering affects only performance.
 
+import { LIMITS } from '../lib/limits.ts';
 import type { Origin } from './record.ts';
 
 type Entries = ReadonlyMap<Origin, number>;
 type VectorEntry = readonly [origin: Origin, seq: number];
-
-/** The size from which an overlay pays off. */
-const LARGE = 64;
-/** With more entries on top, the overlay is flattened into a new base. */
-const MAX_ON_TOP = 64;
 
 /** Caches the origins at which two bases differ. */
 const PLACES = new WeakMap<Entries, WeakMap<Entries, readonly Origin[]>>();
@@ -62,11 +58,11 @@ class Overlay implements Entries {
 export function amended(vector: Entries, changes: readonly VectorEntry[]): Entries {
   if (changes.length === 0) return vector;
   const [base, before] = layersOf(vector);
-  const isFlat = base.size < LARGE || changes.some(([, seq]) => seq === 0);
-  if (isFlat || changes.length > MAX_ON_TOP) return rebased(vector, changes);
+  const isFlat = base.size < LIMITS.overlayFromEntries || changes.some(([, seq]) => seq === 0);
+  if (isFlat || changes.length > LIMITS.overlayEntries) return rebased(vector, changes);
   const top = new Map(before);
   for (const [origin, seq] of changes) top.set(origin, seq);
-  if (top.size > MAX_ON_TOP) return rebased(vector, changes);
+  if (top.size > LIMITS.overlayEntries) return rebased(vector, changes);
   return new Overlay(base, top);
 }
 
@@ -84,7 +80,7 @@ function rebased(vector: Entries, changes: readonly VectorEntry[]): Entries {
  * vectors, which the caller compares entry by entry.
  */
 export function differingOrigins(a: Entries, b: Entries): readonly Origin[] | undefined {
-  if (a.size < LARGE || b.size < LARGE) return undefined;
+  if (a.size < LIMITS.overlayFromEntries || b.size < LIMITS.overlayFromEntries) return undefined;
   const [[below, ours], [beneath, theirs]] = [layersOf(a), layersOf(b)];
   const places = below === beneath ? [] : placesOfBases(below, beneath);
   if (ours.size + theirs.size === 0) return places;

@@ -4,6 +4,7 @@
 // peer, deletable records from others wait, or a deleted one could slip in behind the scan.
 // Never here: decoding (delta.ts), storage, or which peer to call.
 
+import { LIMITS } from '../lib/limits.ts';
 import { DAY_MS } from '../lib/time.ts';
 import { type Delta, type KeyScan, type Position, type SyncRequest, sameCursor } from './delta.ts';
 import { DeltaMerge, removal } from './delta-merge.ts';
@@ -53,8 +54,6 @@ export interface Receipt extends ReplicaUpdate {
  * adopting it would exclude expiring records from every future digest comparison.
  */
 const DAYS_AHEAD = 8;
-/** The most local records that are compared with one range of a key scan. */
-const LISTING_ROWS = 10_000;
 
 /** The next sync request for a peer. */
 export function syncRequest(state: ReplicaState, peer: string): SyncRequest {
@@ -255,8 +254,8 @@ function rangeOf(
   view: View,
   scan: KeyScan,
 ): { readonly rows: readonly Record[]; readonly through: Position } {
-  const rows = view.deletables(scan.after, LISTING_ROWS);
-  const last = rows.length < LISTING_ROWS ? null : rows.at(-1)!;
+  const rows = view.deletables(scan.after, LIMITS.keyScanRows);
+  const last = rows.length < LIMITS.keyScanRows ? null : rows.at(-1)!;
   const isCut = last !== null && (scan.through === null || order(last, scan.through) < 0);
   const through = isCut ? { kind: last.kind, id: last.id } : scan.through;
   const inside = rows.filter((row) => through === null || order(row, through) <= 0);

@@ -12,6 +12,7 @@
 // creation dot is covered was either deleted or lost; delta-merge.ts tells the two apart.
 
 import { assert } from '../lib/assert.ts';
+import { LIMITS } from '../lib/limits.ts';
 import { DAY_MS } from '../lib/time.ts';
 import { inOrder } from './canonical.ts';
 import type { Cursor, Position } from './delta.ts';
@@ -32,9 +33,6 @@ import {
   type VersionVector,
   withDot,
 } from './version-vector.ts';
-
-/** The most deltas from other peers that wait for one key scan. */
-const MAX_WAITS = 64;
 
 /** A transfer from one peer. It is not persisted, so it starts over after a restart. */
 export interface Pull {
@@ -246,18 +244,18 @@ export function dropPull(state: ReplicaState, peer: string): ReplicaState {
 /** Marks a peer as unresponsive, so that a key scan with it no longer blocks other peers. */
 export function stall(state: ReplicaState, peer: string): ReplicaState {
   const pull = state.pulls.get(peer);
-  return pull?.scan == null ? state : withScan(state, peer, { waits: MAX_WAITS });
+  return pull?.scan == null ? state : withScan(state, peer, { waits: LIMITS.keyScanWaits });
 }
 
 /**
  * If `mustWait`, counts a delta that has to wait for the key scan with another peer. After
- * `MAX_WAITS` of them that scan is abandoned, and starts over when its turn comes.
+ * `LIMITS.keyScanWaits` of them that scan is abandoned, and starts over when its turn comes.
  */
 export function waitTurn(state: ReplicaState, peer: string, mustWait: boolean): ReplicaState {
   const other = reconciler(state);
   if (other === undefined || other === peer) return state;
   const { waits } = state.pulls.get(other)!.scan!;
-  if (waits >= MAX_WAITS) return withScan(state, other, null);
+  if (waits >= LIMITS.keyScanWaits) return withScan(state, other, null);
   return mustWait ? withScan(state, other, { waits: waits + 1 }) : state;
 }
 

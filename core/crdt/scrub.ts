@@ -5,6 +5,7 @@
 // dot are counted together.
 
 import { assert } from '../lib/assert.ts';
+import { LIMITS } from '../lib/limits.ts';
 import { advance, type Digest, digestFrom, forgetDays, type KeyedHash } from './digest.ts';
 import type { Scrub } from './digest-state.ts';
 import { manifestAfter } from './manifest.ts';
@@ -13,8 +14,6 @@ import { type ReplicaState, type ReplicaUpdate, storedVector } from './replica.t
 import { beyond, EMPTY_VECTOR, joinVectors } from './version-vector.ts';
 import type { Range, View } from './view.ts';
 
-/** Origins per batch. Many origins have almost no records left. */
-const ORIGINS = 100;
 /** The most records counted for one dot. Only a Byzantine or cloned node reuses a dot. */
 const MAX_OF_ONE_DOT = 10_000;
 
@@ -39,7 +38,7 @@ export function scrub(
 ): ReplicaUpdate {
   const { scrub: progress } = state;
   assert(progress !== null, 'a scrub is in progress');
-  const open = [...beyond(progress.to, progress.from)].slice(0, ORIGINS);
+  const open = [...beyond(progress.to, progress.from)].slice(0, LIMITS.scrubOrigins);
   if (open.length === 0) return { state: counted(state, progress), put: [], remove: [] };
   const ranges = open.map(([origin]) => ({ origin, afterSeq: progress.from.get(origin) ?? 0 }));
   const pages = wholeDots(view, ranges, Math.ceil(limit / open.length));

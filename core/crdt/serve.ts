@@ -5,6 +5,7 @@
 // at the instant of `state`. Serving changes no state.
 
 import { assert } from '../lib/assert.ts';
+import { LIMITS } from '../lib/limits.ts';
 import { compareText, sizeOf } from './canonical.ts';
 import {
   type Cursor,
@@ -29,13 +30,6 @@ export interface DeltaLimits {
   readonly bytes: number;
 }
 
-/** The fewest rows read for each origin, however many origins there are. */
-const MIN_ROWS = 16;
-/** The search for urgent records reads this many times as many rows as the bulk transfer. */
-const LOOKAHEAD = 4;
-
-/** The most origins in one delta. Most past incarnations have few records left. */
-const MAX_DELTA_ORIGINS = 1024;
 /**
  * How many records with the same dot may overflow a full delta. A cursor consists of dots, so a
  * delta must not end between two such records. Only a Byzantine node, or one that was cloned while
@@ -126,17 +120,17 @@ function readStreams(
   if (starts.length > 1) {
     starts.sort((a, b) => rank(a.origin) - rank(b.origin) || compareText(a.origin, b.origin));
   }
-  const areAll = starts.splice(MAX_DELTA_ORIGINS).length === 0;
+  const areAll = starts.splice(LIMITS.deltaOrigins).length === 0;
   const share = Math.ceil((2 * records) / Math.max(1, starts.length));
   // One extra row shows that more follow. The first delta's rows double as its lookahead.
   const isNew = isNewcomer(ask);
   const isFirst = since === null && !isNew;
-  const limit = Math.max(MIN_ROWS, isFirst ? share : Math.min(records + 1, share));
+  const limit = Math.max(LIMITS.rowsPerOrigin, isFirst ? share : Math.min(records + 1, share));
   const lookahead = isNew ? [] : starts.filter(({ from, urgentFrom }) => urgentFrom > from);
   const ranges: Range[] = [
     ...starts.map(({ origin, from }) => ({ origin, afterSeq: from })),
     ...lookahead.map(({ origin, urgentFrom: afterSeq }) => {
-      return { origin, afterSeq, limit: LOOKAHEAD * limit };
+      return { origin, afterSeq, limit: LIMITS.urgentLookahead * limit };
     }),
   ];
   const found = view.ranges(ranges, limit).map((rows, i) => {

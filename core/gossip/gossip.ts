@@ -259,7 +259,7 @@ export class Gossip {
       case 'piggyback-response':
         return receiveResponse(store, out, sessions, peer, input.page);
       case 'piggyback-request': {
-        const answered = answerRequest(store, sessions, peer, input.ask, input.limits);
+        const answered = answerRequest(store, out, sessions, peer, input.ask, input.limits);
         out.push({ kind: 'piggyback', body: answered.reply ?? null });
         return answered;
       }
@@ -268,7 +268,7 @@ export class Gossip {
         if (push === null) this.#rounds.called(peer, store.now.monoMs);
         const { reply, ...result } =
           push === null
-            ? answerRequest(store, sessions, peer, ask)
+            ? answerRequest(store, out, sessions, peer, ask)
             : receivePush(store, out, sessions, peer, push);
         if (reply !== undefined) out.push({ kind: 'reply', exchange, page: reply });
         // The push is committed first, and the response is built from the state after it.

@@ -13,9 +13,6 @@ import type { Store } from './contract.ts';
 import type { Effects } from './effects.ts';
 import { viewOf } from './view.ts';
 
-/** Rounds without progress after which records beyond the vector count as orphans. */
-const ORPHAN_ROUNDS = 8;
-
 export class Maintenance {
   readonly #hash: KeyedHash;
   readonly #adoptAfterMs: number;
@@ -28,7 +25,7 @@ export class Maintenance {
 
   constructor(hash: KeyedHash, intervalMs: number) {
     this.#hash = hash;
-    this.#adoptAfterMs = Math.max(ORPHAN_ROUNDS * intervalMs, LIMITS.adoptAfterMs);
+    this.#adoptAfterMs = Math.max(LIMITS.orphanRounds * intervalMs, LIMITS.adoptAfterMs);
   }
 
   /** Queues the work that is due. */

@@ -1,7 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { EMPTY_VECTOR } from '../crdt/version-vector.ts';
-import { AWAITED_MS, BURST, CALM_MS, DEBOUNCE_MS, Rounds } from './rounds.ts';
+import { LIMITS } from '../lib/limits.ts';
+import { CALL_GRACE_MS, Rounds } from './rounds.ts';
+
+const { pushBurst: BURST, pushPaceMs: CALM_MS, pushDelayMs: DEBOUNCE_MS } = LIMITS;
+const AWAITED_MS = CALM_MS + CALL_GRACE_MS;
 
 const PEERS = ['b', 'c', 'd', 'e'];
 

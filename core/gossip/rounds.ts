@@ -6,6 +6,7 @@
 
 import { coversAll, type VersionVector } from '../crdt/version-vector.ts';
 import { assert } from '../lib/assert.ts';
+import { LIMITS } from '../lib/limits.ts';
 
 export interface RoundOptions {
   readonly peers: readonly string[];
@@ -14,28 +15,16 @@ export interface RoundOptions {
   readonly fanOut: number;
 }
 
-/** The delay between a write and its push, so that related writes share one. */
-export const DEBOUNCE_MS = 20;
-/** The time between pushes under steady load. It lets a write reach all peers within 300 ms. */
-export const CALM_MS = 200;
 /**
  * A sync carries records both ways, so only one of two busy nodes has to call. The other waits this
- * long for the next call before it makes its own.
+ * much longer than the pace for the next call before it makes its own.
  */
-export const AWAITED_MS: number = CALM_MS + 50;
-/** Pushes allowed ahead of that pace, so that the writes of one order do not count as load. */
-export const BURST = 4;
-/** The first back-off delay. It doubles with each failure. */
-const FIRST_PAUSE_MS = 250;
-/** The longest back-off delay, in intervals. */
-const MAX_BACK_OFF = 20;
+export const CALL_GRACE_MS = 50;
 /**
  * A request with no outcome after this long is abandoned. The host must time out sooner, or the
  * response to an old request would count for a later one.
  */
 const TIMEOUT_MS = 30_000;
-/** A peer counts as live for this many of its turns after it was last heard from. */
-const LIVE_TURNS = 4;
 
 interface Peer {
   readonly failures: number;
@@ -133,7 +122,8 @@ export class Rounds {
 
   /** Notes that a peer called us, and was sent what it lacked. */
   called(name: string, monoMs: number): void {
-    if (this.#peers.has(name)) this.#callsMonoMs.set(name, monoMs + AWAITED_MS);
+    if (this.#peers.has(name))
+      this.#callsMonoMs.set(name, monoMs + LIMITS.pushPaceMs + CALL_GRACE_MS);
   }
 
   /** Retries all unreachable peers at once, because something suggests that they are back. */
@@ -147,7 +137,7 @@ export class Rounds {
   live(monoMs: number): readonly string[] {
     const { intervalMs, fanOut } = this.#options;
     const turns = fanOut === 0 ? 1 : Math.ceil(this.#peers.size / fanOut);
-    const sinceMonoMs = monoMs - LIVE_TURNS * turns * intervalMs;
+    const sinceMonoMs = monoMs - LIMITS.liveTurns * turns * intervalMs;
     const isLive = ({ heardMonoMs }: Peer): boolean => {
       return heardMonoMs !== undefined && heardMonoMs >= sinceMonoMs;
     };
@@ -229,7 +219,7 @@ export class Rounds {
     this.#peers.set(name, { ...FRESH, seen: peer.seen, heardMonoMs: monoMs });
     if (!peer.isBehind) return;
     // Its push was due while this request was in flight, so it does not wait for the pace.
-    this.#hurriedMonoMs = Math.min(this.#hurriedMonoMs, monoMs + DEBOUNCE_MS);
+    this.#hurriedMonoMs = Math.min(this.#hurriedMonoMs, monoMs + LIMITS.pushDelayMs);
   }
 
   /**
@@ -241,8 +231,8 @@ export class Rounds {
     if (peer === undefined) return;
     const failures = peer.failures + 1;
     const { intervalMs } = this.#options;
-    const firstMs = isRefused ? intervalMs : FIRST_PAUSE_MS;
-    const pauseMs = Math.min(firstMs * 2 ** (failures - 1), MAX_BACK_OFF * intervalMs);
+    const firstMs = isRefused ? intervalMs : LIMITS.firstBackOffMs;
+    const pauseMs = Math.min(firstMs * 2 ** (failures - 1), LIMITS.backOffIntervals * intervalMs);
     const againMonoMs = monoMs + pauseMs - this.#draw(Math.ceil(pauseMs / 4));
     const { seen, heardMonoMs, goneMonoMs = monoMs } = peer;
     const known = { seen, heardMonoMs, goneMonoMs };
@@ -251,7 +241,10 @@ export class Rounds {
 
   /** Schedules a push after a local write. */
   hurry(monoMs: number): void {
-    const soonMonoMs = Math.max(monoMs + DEBOUNCE_MS, this.#pacedMonoMs - BURST * CALM_MS);
+    const soonMonoMs = Math.max(
+      monoMs + LIMITS.pushDelayMs,
+      this.#pacedMonoMs - LIMITS.pushBurst * LIMITS.pushPaceMs,
+    );
     this.#hurriedMonoMs = Math.min(this.#hurriedMonoMs, soonMonoMs);
   }
 
@@ -259,9 +252,10 @@ export class Rounds {
   #behind(monoMs: number, vector: VersionVector): readonly string[] {
     this.#hurriedMonoMs = Number.POSITIVE_INFINITY;
     // A push that makes up for a slow response delays the next one no more than any other does.
-    const latestMonoMs = monoMs + BURST * CALM_MS;
-    this.#pacedMonoMs = Math.min(Math.max(this.#pacedMonoMs, monoMs), latestMonoMs) + CALM_MS;
-    const isSteady = this.#pacedMonoMs > latestMonoMs + CALM_MS / 2;
+    const latestMonoMs = monoMs + LIMITS.pushBurst * LIMITS.pushPaceMs;
+    this.#pacedMonoMs =
+      Math.min(Math.max(this.#pacedMonoMs, monoMs), latestMonoMs) + LIMITS.pushPaceMs;
+    const isSteady = this.#pacedMonoMs > latestMonoMs + LIMITS.pushPaceMs / 2;
     this.#awaited.clear();
     return this.#shuffled().filter((name) => {
       if (this.#covers(name, vector)) return false;

@@ -84,6 +84,7 @@ export function receivePush(
 /** Answers a request. With `piggyback` limits, the delta is smaller and has no key scan. */
 export function answerRequest(
   store: Store,
+  out: Effects,
   sessions: Sessions,
   peer: string,
   json: Json,
@@ -98,6 +99,8 @@ export function answerRequest(
   const served = piggyback === undefined ? request : { ...request, scan: null };
   const limits = piggyback === undefined ? usual : smaller(sessions.limits, piggyback);
   const delta = serve(store.snapshot, viewOf(store), served, limits);
+  if (request.cursor?.boot === store.snapshot.boot && delta.since === null)
+    out.mark('a cursor was invalidated');
   const reply = encodeDelta(delta, codec.encoder(sessions.sha256, decoder.named));
   // A passive node starts no rounds, so it repairs itself when it is called.
   const needsRepair = sessions.membership.isPassive && store.replica.pulls.get(peer)?.everything;

@@ -22,14 +22,6 @@ import { LIMITS } from '../lib/limits.ts';
 
 type Sha256 = (text: string) => Uint8Array;
 
-/** A vector with at most this many entries is as short as a diff, so it is sent whole. */
-const FEW = 4;
-/** A vector whose diff has more entries than this becomes a base itself. */
-const MANY = 16;
-/** With a larger diff the vector is sent whole, unless it has far more entries than that. */
-const TOO_MANY = 64;
-/** Cached vectors per peer: two in each direction, and a successor for each. */
-const REMEMBERED = 8;
 /**
  * Consecutive cache resets before we back off from a peer. After a restart, every exchange in
  * flight may cause one.
@@ -141,18 +133,19 @@ export class VectorCodec {
     sha256: Sha256,
     isUsable: (name: string, known: Known) => boolean,
   ): Json {
-    if (vector.size <= FEW) return vectorToJson(vector);
-    const most = Math.max(TOO_MANY, vector.size >> 2);
+    if (vector.size <= LIMITS.wholeVectorEntries) return vectorToJson(vector);
+    const most = Math.max(LIMITS.diffEntries, vector.size >> 2);
     let best: { readonly same: string; readonly but: Diff } | undefined;
     for (const [name, known] of [...this.#known].reverse()) {
-      if (best !== undefined && best.but.length <= FEW) break;
+      if (best !== undefined && best.but.length <= LIMITS.wholeVectorEntries) break;
       const but = isUsable(name, known) ? butOf(vector, known.vector, most) : undefined;
       if (but === undefined || (best && but.length >= best.but.length)) continue;
       best = { same: name, but };
     }
     // Refresh the base first, or adding the new vector might evict it.
     if (best !== undefined) this.#remember(best.same, this.#known.get(best.same)!);
-    if (best === undefined || best.but.length > MANY) this.#add(vector, sha256, false);
+    if (best === undefined || best.but.length > LIMITS.rebaseEntries)
+      this.#add(vector, sha256, false);
     if (best === undefined) return vectorToJson(vector);
     MEANT.set(best, vector);
     return best;
@@ -161,7 +154,7 @@ export class VectorCodec {
   #hear(json: unknown, sha256: Sha256, named: Set<string>): VersionVector | undefined | 'lost' {
     if (Array.isArray(json)) {
       const vector = vectorFromJson(json);
-      if (vector === undefined || vector.size <= FEW) return vector;
+      if (vector === undefined || vector.size <= LIMITS.wholeVectorEntries) return vector;
       const name = this.#add(vector, sha256, true);
       named.add(name);
       return this.vectorOf(name);
@@ -173,7 +166,7 @@ export class VectorCodec {
     named.add(reading.same);
     const vector = heardBefore(base, reading.but);
     if (vector.size > MAX_ORIGINS) return undefined;
-    if (reading.but.length > MANY) named.add(this.#add(vector, sha256, true));
+    if (reading.but.length > LIMITS.rebaseEntries) named.add(this.#add(vector, sha256, true));
     return vector;
   }
 
@@ -196,7 +189,7 @@ export class VectorCodec {
   #remember(name: string, known: Known): void {
     this.#known.delete(name);
     this.#known.set(name, known);
-    if (this.#known.size > REMEMBERED) this.#known.delete(this.#known.keys().next().value!);
+    if (this.#known.size > LIMITS.baseVectors) this.#known.delete(this.#known.keys().next().value!);
   }
 }
 

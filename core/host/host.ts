@@ -9,6 +9,7 @@ import type { ValidationResult } from '../contract/validation.ts';
 import { unreachable } from '../lib/assert.ts';
 import { InFlight } from '../lib/in-flight.ts';
 import type { Json } from '../lib/json.ts';
+import { LIMITS } from '../lib/limits.ts';
 import type { Command, Input, ResultOf } from '../modules.ts';
 import type { Failed } from '../runtime/commit-log.ts';
 import { type Ended, Exchanges } from '../runtime/exchanges.ts';
@@ -20,8 +21,6 @@ import type { HostPorts } from './ports.ts';
 /** Receives undefined if the node stopped before it could respond. */
 export type Answered<T = WebResponse> = (answer: T | undefined) => void;
 
-/** Peer requests in progress: deltas being built, and nonces being redeemed for other nodes. */
-const MAX_EXCHANGES = 4_096;
 /** A core that has not replied by then never will: it rejected the request or its database hangs. */
 const EXCHANGE_TIMEOUT_MS = 10_000;
 
@@ -52,7 +51,7 @@ export class Host {
 
   constructor(node: StateMachine<Input, Effect>, ports: HostPorts) {
     this.#ports = ports;
-    this.#exchanges = new Exchanges(ports.startTimer, MAX_EXCHANGES);
+    this.#exchanges = new Exchanges(ports.startTimer, LIMITS.peerRequests);
     const table = { waits: waitsForDisk, perform: (effect: Effect) => this.#perform(effect) };
     this.executor = new Executor(node, table, {
       ...ports,

@@ -15,8 +15,6 @@ import { FORMAT } from './format.ts';
 import type { IssuanceLog } from './issuance-log.ts';
 import { knownKey, placeKey } from './rows.ts';
 
-const limit = LIMITS.selectionPage;
-
 /** The saved backlog. */
 type Known = {
   /** The version vector. */
@@ -47,7 +45,7 @@ export function goOnFrom(tx: Transaction, log: IssuanceLog, fields: Fields | und
   for (const serial of lacking) log.lacks(serial, tx.now.monoMs);
   log.news = [...storedVector(tx.replica)].flatMap(([origin, seq]) => {
     const afterSeq = seen[origin] ?? 0;
-    return seq > afterSeq ? [{ origin, afterSeq, limit }] : [];
+    return seq > afterSeq ? [{ origin, afterSeq, limit: LIMITS.selectionPage }] : [];
   });
 }
 
@@ -80,7 +78,8 @@ function lookAtNews(tx: Transaction, log: IssuanceLog): string | undefined {
     if (kind === 'certificate' && fields['made'] !== undefined) log.lacks(id, tx.now.monoMs);
   }
   const afterSeq = rows!.at(-1)?.dot.seq;
-  log.news = rows!.length < limit ? rest : [{ ...range!, afterSeq: afterSeq! }, ...rest];
+  log.news =
+    rows!.length < LIMITS.selectionPage ? rest : [{ ...range!, afterSeq: afterSeq! }, ...rest];
   const [next] = log.news;
   return next && `${next.origin} ${next.afterSeq}`;
 }
@@ -89,8 +88,8 @@ function lookAtNews(tx: Transaction, log: IssuanceLog): string | undefined {
 function lookAtAll(tx: Transaction, log: IssuanceLog, afterId: string): string | undefined {
   const { id } = log.policy;
   const selections = [
-    { kind: 'certificate', ...(afterId !== '' && { afterId }), limit },
-    { kind: 'log.place', afterId: placeKey(id, afterId).id, limit },
+    { kind: 'certificate', ...(afterId !== '' && { afterId }), limit: LIMITS.selectionPage },
+    { kind: 'log.place', afterId: placeKey(id, afterId).id, limit: LIMITS.selectionPage },
   ] as const;
   tx.need([], selections);
   const [certificates, all] = selections.map((selection) => tx.select(selection));
@@ -99,14 +98,15 @@ function lookAtAll(tx: Transaction, log: IssuanceLog, afterId: string): string |
   const known = new Set(places.map((place) => place.id.slice(prefix.length)));
   // A full page says nothing about later rows, so stop where the first full page ends.
   const ends = [
-    ...(certificates!.length === limit ? [certificates!.at(-1)!.id] : []),
-    ...(places.length === limit ? [places.at(-1)!.id.slice(prefix.length)] : []),
+    ...(certificates!.length === LIMITS.selectionPage ? [certificates!.at(-1)!.id] : []),
+    ...(places.length === LIMITS.selectionPage ? [places.at(-1)!.id.slice(prefix.length)] : []),
   ];
   const [end] = ends.sort();
   const page = certificates!.filter(({ id }) => end === undefined || id <= end);
   for (const { id: serial, fields } of page) {
     if (!known.has(serial) && fields['made'] !== undefined) log.lacks(serial, tx.now.monoMs);
   }
-  const isLast = page.length === certificates!.length && certificates!.length < limit;
+  const isLast =
+    page.length === certificates!.length && certificates!.length < LIMITS.selectionPage;
   return isLast ? undefined : end!;
 }

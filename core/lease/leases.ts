@@ -15,16 +15,14 @@ import { claim, LATTICES, type Lease, released, renewed } from '../crdt/lattice.
 import { type Draft, type Fields, keyOf, keyText, type RecordKey } from '../crdt/record.ts';
 import { assert } from '../lib/assert.ts';
 import { toHex } from '../lib/bytes.ts';
+import { LIMITS } from '../lib/limits.ts';
 
 /** A lease on something other than a record, such as a cluster-wide job. */
 export const LEASE = kind('lease', { fields: { claim: field.lease }, isUrgent: true });
 
 /** The default of `ownership_ttl_secs`. */
 export const OWNERSHIP_TTL_MS = 150_000;
-/** Leases watched at once. The next sweep finds any others. */
-export const MAX_WATCHED = 16_384;
-/** Takeovers per tick, and the pause before the next ones. */
-const BATCH = 256;
+/** The pause between two batches of takeovers. */
 const BATCH_PAUSE_MS = 100;
 /** The step between candidates for a released lease. It is short because they are all alive. */
 const SHORT_STEP_MS = 1_000;
@@ -200,7 +198,7 @@ export class Leases {
     const before = this.#watched.get(text);
     if (before !== undefined && isSame(before.lease, lease)) return;
     this.#drop(text);
-    if (this.size >= (this.#options.maxWatched ?? MAX_WATCHED)) {
+    if (this.size >= (this.#options.maxWatched ?? LIMITS.watchedLeases)) {
       this.#hasOverflowed = true;
       return;
     }
@@ -235,7 +233,7 @@ export class Leases {
         const waitMs = this.#released.has(text) ? SHORT_STEP_MS : stepMs;
         const turnMonoMs = expiryMonoMs + waitMs * this.#rank(text, watched, live);
         if (turnMonoMs > monoMs) checkMonoMs = Math.min(turnMonoMs, monoMs + stepMs);
-        else if (effects.length < BATCH) {
+        else if (effects.length < LIMITS.takeoversPerTick) {
           effects.push({ kind: 'expired', key: watched.key });
           checkMonoMs = monoMs + stepMs;
         } else checkMonoMs = monoMs + BATCH_PAUSE_MS;

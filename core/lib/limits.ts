@@ -1,5 +1,7 @@
 // The bounds of replication and of the runtime. Features add theirs in core/contract/limits.ts.
 // Invariant: every queue, cache and retry loop in these layers is bounded by one of them.
+// The simulator varies them between runs (sim/plan/limits.ts), so read a limit where it is used, and
+// do not copy it into a module-level constant.
 
 import { assert } from './assert.ts';
 
@@ -51,6 +53,54 @@ export const LIMITS = {
   recentlyGoneMs: 60_000,
   /** Minimum time before orphaned records are adopted. */
   adoptAfterMs: 60_000,
+  /** Rounds without progress after which records beyond the vector count as orphans. */
+  orphanRounds: 8,
+  /** Peer requests in progress: deltas being built, and nonces being redeemed for other nodes. */
+  peerRequests: 4_096,
+
+  /** The delay between a write and its push, so that related writes share one. */
+  pushDelayMs: 20,
+  /** The time between pushes under steady load. It lets a write reach all peers within 300 ms. */
+  pushPaceMs: 200,
+  /** Pushes allowed ahead of that pace, so that the writes of one order do not count as load. */
+  pushBurst: 4,
+  /** The first back-off delay after a failed sync. It doubles with each failure. */
+  firstBackOffMs: 250,
+  /** The longest back-off delay, in gossip intervals. */
+  backOffIntervals: 20,
+  /** A peer counts as live for this many of its turns after it was last heard from. */
+  liveTurns: 4,
+
+  /** Origins in one delta. Most past incarnations have few records left. */
+  deltaOrigins: 1024,
+  /** The fewest rows read for each origin of a delta, however many origins there are. */
+  rowsPerOrigin: 16,
+  /** The search for urgent records reads this many times as many rows as the bulk transfer. */
+  urgentLookahead: 4,
+  /** Local records that are compared with one range of a key scan. */
+  keyScanRows: 10_000,
+  /** Deltas from other peers that wait for one key scan before it is abandoned. */
+  keyScanWaits: 64,
+  /** Origins in one batch of the scrub. */
+  scrubOrigins: 100,
+
+  /** A version vector with at most this many entries is as short as a diff, so it is sent whole. */
+  wholeVectorEntries: 4,
+  /** A vector whose diff has more entries than this becomes a base itself. */
+  rebaseEntries: 16,
+  /** With a larger diff the vector is sent whole, unless it has far more entries than that. */
+  diffEntries: 64,
+  /** Cached base vectors per peer: two in each direction, and a successor for each. */
+  baseVectors: 8,
+  /** The size from which a vector in memory is an overlay on a shared base. */
+  overlayFromEntries: 64,
+  /** With more entries on top, the overlay is flattened into a new base. */
+  overlayEntries: 64,
+
+  /** Leases watched at once. The next sweep finds any others. */
+  watchedLeases: 16_384,
+  /** Lease takeovers in one tick. */
+  takeoversPerTick: 256,
 
   /** How long expired records stay readable. */
   expiredRetentionMs: 86_400_000,

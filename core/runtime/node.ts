@@ -35,7 +35,7 @@ const NETWORK_INPUTS: ReadonlySet<string> = new Set<NetworkInput['kind']>([
   'handshake-failed',
 ]);
 /** Nothing writes this key, so a wait for it is a plain delay. */
-const PAUSE = { wait: { key: { kind: 'pause', id: '' }, ms: LIMITS.jobPauseMs } } as const;
+const pause = () => ({ wait: { key: { kind: 'pause', id: '' }, ms: LIMITS.jobPauseMs } });
 
 /** The key that is notified whenever a response from this peer has been merged. */
 export function syncKey(peer: string): RecordKey {
@@ -183,7 +183,7 @@ export class Node<A extends App, Command extends Named> {
     const job = this.#registry.jobs.get(name);
     assert(job !== undefined, `there is a job named ${name}`);
     const run: Runnable<A>['run'] = (tx) => {
-      if (job.pauses?.(tx, page)) return PAUSE;
+      if (job.pauses?.(tx, page)) return pause();
       const after = job.run(tx, page);
       if (after === undefined) return { next: () => this.#state.starting.delete(name) };
       const { job: following = name, ...next } = after;
@@ -205,7 +205,7 @@ export class Node<A extends App, Command extends Named> {
 
   #startGossip(input: StoreInput, isPaced = false): void {
     this.#start(input.kind, (tx) => {
-      if (isPaced && !tx.memory.waited) return PAUSE;
+      if (isPaced && !tx.memory.waited) return pause();
       tx.gossip(input);
       if (input.kind === 'sync-response') tx.notify(syncKey(input.from));
       return undefined;

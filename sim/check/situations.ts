@@ -1,9 +1,10 @@
 // Counts the coverage marks (marks.ts) that can be read from observations, so that a swarm can
 // confirm that its faults have an effect. It reports no violations.
 
+import type { Effect } from '../../core/contract/effect.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { storedStatus } from '../../core/object/records.ts';
-import { bodyOf, problemOf } from '../actor/exchange-facts.ts';
+import { bodyOf, headerOf, problemOf } from '../actor/exchange-facts.ts';
 import type { Observation } from '../world/observation.ts';
 import type { Checker, Observed } from './checker.ts';
 import type { MarkName } from './marks.ts';
@@ -21,11 +22,19 @@ export function situations(): Checker {
   const count = (name: MarkName): void => {
     marks.set(name, (marks.get(name) ?? 0) + 1);
   };
+  /** By node, the nonces that its process has issued. */
+  const nonces: number[] = [];
   return {
     name: 'situations',
-    watches: ['step', 'durable', 'crash', 'stop', 'disk', 'dropped', 'reply'],
-    observe: (observation) => {
+    watches: ['start', 'step', 'durable', 'crash', 'stop', 'disk', 'dropped', 'reply'],
+    observe: (observation, { options }) => {
       see(observation, count);
+      if (observation.kind === 'start') nonces[observation.node] = 0;
+      if (observation.kind !== 'step') return undefined;
+      for (const effect of observation.effects) {
+        if (!issuesNonce(effect) || nonces[observation.node]!++ !== options.nonceWindow) continue;
+        count('the nonce window wrapped');
+      }
       return undefined;
     },
     marks: () => marks,
@@ -38,7 +47,8 @@ function see(observation: Observation, count: (name: MarkName) => void): void {
       seeStep(observation, count);
       return;
     case 'durable':
-      for (const { records } of observation.changes) {
+      for (const { records, forget } of observation.changes) {
+        for (const { kind } of forget) if (kind === 'order') count('an expired order was swept');
         for (const record of records) seeRecord(record, count);
       }
       return;
@@ -75,6 +85,12 @@ function seeStep({ input, effects }: Observed<'step'>, count: (name: MarkName) =
   }
   const mayWake = input.kind === 'issued' || input.kind === 'validated';
   if (isAnswered && mayWake) count('a request waited for a record');
+}
+
+/** A forwarded response carries the nonce of the node that it came `from`. */
+function issuesNonce(effect: Effect): boolean {
+  if (effect.kind !== 'respond' || effect.response.from !== undefined) return false;
+  return headerOf(effect.response, 'Replay-Nonce') !== undefined;
 }
 
 function seeRecord(record: Record, count: (name: MarkName) => void): void {

@@ -10,7 +10,7 @@ import {
   optionSpec,
   refuseOptions,
 } from '../plan/options.ts';
-import { type WorkloadName, workloadError } from '../plan/workload.ts';
+import { type WorkloadChoice, workloadError } from '../plan/workload.ts';
 
 /** Flags that take a value, with its placeholder. */
 const VALUED = {
@@ -47,7 +47,7 @@ type Bare = (typeof BARE)[number];
 export interface Arguments {
   readonly values: { readonly [name in Valued]?: string };
   readonly flags: ReadonlySet<Bare>;
-  readonly workload: WorkloadName;
+  readonly workload: WorkloadChoice;
   /** Options given on the command line. The rest come from the seed. */
   readonly overrides: Partial<Options>;
 }
@@ -58,7 +58,7 @@ const WAYS = [
     'Run one simulation. The same seed and options always give the same run.',
   ],
   ['--seeds 200 [--from 1]', 'Run one simulation for each of 200 consecutive seeds.'],
-  ['--workload kv', 'Simulate a key-value store on the same runtime. Default: acme.'],
+  ['--workload kv', 'Simulate only a key-value store (kv), or only the CA (acme).'],
   ['--jobs 4', 'Use 4 cores for --seeds, --mutants or --exhaustive. Default: 1.'],
   ['--check', 'Run each seed twice and report the first difference.'],
   ['--trace', 'Print one line per event.'],
@@ -128,8 +128,8 @@ export function readArguments(argv: readonly string[]): Arguments | string {
     else if (Object.hasOwn(VALUED, name)) values[name as Valued] = value;
     else return `unknown option --${name}`;
   }
-  const workload = (values.workload ?? 'acme') as WorkloadName;
-  const error = workloadError(workload, overrides);
+  const workload = (values.workload ?? 'any') as WorkloadChoice;
+  const error = values.workload === undefined ? undefined : workloadError(workload, overrides);
   if (error !== undefined) return `--workload ${error}`;
   return (
     refuseOptions(overrides) ?? refuseNumbers(values) ?? { values, flags, overrides, workload }
@@ -138,7 +138,7 @@ export function readArguments(argv: readonly string[]): Arguments | string {
 
 /** The flags that select this workload and these options again. */
 export function flagsText({ workload, overrides }: Arguments): string {
-  return `${workload === 'acme' ? '' : ` --workload ${workload}`}${overridesText(overrides)}`;
+  return `${workload === 'any' ? '' : ` --workload ${workload}`}${overridesText(overrides)}`;
 }
 
 /** The number of threads; 1 by default. */

@@ -3,7 +3,7 @@
 
 import { EXIT_CODES, type Result, type Verdict } from '../check/verdict.ts';
 import type { Options } from '../plan/options.ts';
-import type { WorkloadName } from '../plan/workload.ts';
+import type { WorkloadChoice } from '../plan/workload.ts';
 import { defaultPlan } from '../registry.ts';
 import { run } from '../run.ts';
 import { check, NOT_DETERMINISTIC } from './one.ts';
@@ -12,7 +12,7 @@ import { setupOf } from './registry.ts';
 export interface SeedTask {
   readonly seed: number;
   readonly overrides: Partial<Options>;
-  readonly workload?: WorkloadName;
+  readonly workload?: WorkloadChoice;
   /** Run the seed twice to check determinism. */
   readonly isChecked: boolean;
 }

@@ -96,7 +96,8 @@ function printSummary(session: Session, tally: Tally, hostMs: number, count: num
   // A small swarm, or one with overridden options, need not reach every required mark.
   const isWhole =
     count >= REQUIRED_MARKS_SEEDS && overridesText(session.arguments.overrides) === '';
-  const missed = workloadOf(session.arguments).requiredMarks.filter(
+  const { workload } = session.arguments;
+  const missed = workloadOf(workload === 'any' ? {} : { workload }).requiredMarks.filter(
     (name) => !tally.marks.has(name),
   );
   if (missed.length > 0 && isWhole) {

@@ -1,19 +1,12 @@
 // The simulator's options: name, default, bounds and swarm values. Unless overridden, each seed
-// draws its options from the swarm values, so seeds run under different conditions and some omit
-// whole kinds of faults. All values are integers within their bounds.
+// draws its options from the swarm values (resolve.ts), so seeds run under different conditions and
+// some omit whole kinds of faults.
 //
-// `swarm` lists the values to draw from (repeat one to make it more likely). Switches are 0 or 1,
-// probabilities are in parts per million (Ppm), and rates are per hour of virtual time.
+// Switches are 0 or 1, probabilities are in parts per million (Ppm), and rates are per hour of
+// virtual time.
 
-import { Draws, stream } from '../lib/prng.ts';
-
-export interface OptionSpec {
-  readonly default: number;
-  readonly min: number;
-  readonly max: number;
-  readonly swarm?: readonly number[];
-  readonly about: string;
-}
+import { LIMIT_OPTIONS } from './limits.ts';
+import type { OptionSpec } from './option-spec.ts';
 
 export const OPTIONS = {
   nodes: { default: 3, min: 1, max: 32, swarm: [1, 2, 3, 3, 4, 5], about: 'Number of nodes.' },
@@ -30,6 +23,12 @@ export const OPTIONS = {
     max: 100_000_000,
     swarm: [300, 600, 1200],
     about: 'Length of the safety phase, in which faults are injected.',
+  },
+  activeSecs: {
+    default: 0,
+    min: 0,
+    max: 100_000_000,
+    about: 'Total length of the bursts in which clients and faults are active; 0 means always.',
   },
   livenessSecs: {
     default: 900,
@@ -99,6 +98,7 @@ export const OPTIONS = {
     default: 65_536,
     min: 8,
     max: 4_194_304,
+    swarm: [65_536, 65_536, 256, 32],
     about: 'Unused nonces that each node tracks. Must be a multiple of 8.',
   },
   parkedInputs: {
@@ -158,6 +158,12 @@ export const OPTIONS = {
     swarm: [150, 30, 5],
     about: "Lifetime of a node's lease on a job.",
   },
+  tombstoneTtlSecs: {
+    default: 604_800,
+    min: 1,
+    max: 100_000_000,
+    about: 'How long a tombstone is kept.',
+  },
   clockToleranceSecs: {
     default: 604_800,
     min: 1,
@@ -183,6 +189,7 @@ export const OPTIONS = {
     default: 10_000,
     min: 1,
     max: 600_000,
+    swarm: [10_000, 10_000, 3000, 25_000],
     about: 'Timeout for requests to a peer.',
   },
 
@@ -312,6 +319,12 @@ export const OPTIONS = {
     max: 3600,
     about: "Starts from a copy of another node's disk, per node.",
   },
+  absences: {
+    default: 0,
+    min: 0,
+    max: 100,
+    about: 'Times that a node is away for longer than tombstones are kept.',
+  },
   partitionsPerHour: {
     default: 0,
     min: 0,
@@ -365,6 +378,14 @@ export const OPTIONS = {
     default: 0,
     about: 'Use real hashes, keys, signatures and certificates.',
   },
+  buggifyPpm: {
+    default: 0,
+    min: 0,
+    max: 1_000_000,
+    swarm: [0, 100_000, 300_000, 600_000],
+    about: 'Chance that the seed replaces an internal limit with an extreme value.',
+  },
+  ...LIMIT_OPTIONS,
 } as const;
 
 export type OptionName = keyof typeof OPTIONS;
@@ -372,47 +393,9 @@ export type Options = { readonly [N in OptionName]: number };
 
 export const OPTION_NAMES: readonly OptionName[] = Object.keys(OPTIONS) as OptionName[];
 
-const PICK = stream('options');
-
 /** An option's entry, without its literal types. */
 export function optionSpec(name: OptionName): OptionSpec {
   return OPTIONS[name];
-}
-
-/** Records that one flow creates, counting the intermediate versions that get synced. */
-const RECORDS_PER_FLOW = 8;
-const MAX_SETTLE_SECS = 100_000;
-
-/**
- * The options for a seed: overrides, then swarm values, then defaults. Unless overridden,
- * `livenessSecs` is extended to the time that the cluster needs to settle.
- */
-export function resolve(seed: number, overrides: Partial<Options> = {}): Options {
-  const draws = new Draws(seed);
-  const pairs = OPTION_NAMES.map((name): [OptionName, number] => {
-    const { swarm, default: fallback } = optionSpec(name);
-    const given = overrides[name];
-    if (given !== undefined) return [name, given];
-    if (swarm === undefined) return [name, fallback];
-    return [name, swarm[draws.below(swarm.length, PICK, stream(name), 0)]!];
-  });
-  const options = Object.fromEntries(pairs) as Options;
-  const livenessSecs = overrides.livenessSecs ?? settleSecs(options);
-  return { ...options, livenessSecs };
-}
-
-/**
- * Allows twice the estimated time for a node that lost its disk to refetch everything, delta by
- * delta, with a timeout per lost message. Small deltas, slow links and many clients add up.
- */
-function settleSecs(options: Options): number {
-  const { clients, flowsPerHour, safetySecs, pageRecords, lossPpm } = options;
-  const flows = (clients * flowsPerHour * safetySecs) / 3600;
-  const arrives = 1 - lossPpm / 1_000_000;
-  const lostSecs = (1 - arrives * arrives) * (options.exchangeTimeoutMs / 1000);
-  const pageSecs = (2 * options.delayUs) / 1_000_000 + lostSecs;
-  const fetchSecs = ((flows * RECORDS_PER_FLOW) / pageRecords) * pageSecs;
-  return Math.max(options.livenessSecs, Math.min(Math.ceil(2 * fetchSecs), MAX_SETTLE_SECS));
 }
 
 /** Default options, which inject no faults. For tests and scenarios. */

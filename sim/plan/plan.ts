@@ -8,7 +8,8 @@
 import type { Json } from '../../core/lib/json.ts';
 import { SECOND } from '../lib/clock.ts';
 import { Draws } from '../lib/prng.ts';
-import { type Options, resolve } from './options.ts';
+import type { Options } from './options.ts';
+import { resolve } from './resolve.ts';
 import type { WorkloadName } from './workload.ts';
 
 export type Endpoint = number;

@@ -114,7 +114,8 @@ export function createNode(machine: Machine, env: Environment, crypto: SimCrypto
   const self = machine.descriptor;
   const ownershipTtlMs = options.ownershipTtlSecs * 1000;
   const clockToleranceMs = options.clockToleranceSecs * 1000;
-  const times = { ownershipTtlMs, clockToleranceMs };
+  const tombstoneTtlMs = options.tombstoneTtlSecs * 1000;
+  const times = { ownershipTtlMs, clockToleranceMs, tombstoneTtlMs };
   const nodeOptions = {
     node: machine.id,
     replica: replicaAtStart(machine, env),

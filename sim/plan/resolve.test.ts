@@ -1,6 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { OPTIONS, resolve } from './options.ts';
+import { OPTIONS } from './options.ts';
+import { resolve } from './resolve.ts';
 
 const BUSY = { clients: 16, flowsPerHour: 240, safetySecs: 1200, exchangeTimeoutMs: 10_000 };
 

@@ -1,0 +1,155 @@
+// The focus of a seed: its workload, and the option values that make one kind of fault or one rare
+// state common. Options that a focus does not name get their usual swarm values.
+// Seeds take turns, so any `TURNS.length` consecutive seeds include every focus.
+
+import type { OptionName } from './options.ts';
+import type { WorkloadName } from './workload.ts';
+
+type Swarm = { readonly [name in OptionName]?: readonly number[] };
+
+export interface Focus {
+  readonly name: string;
+  readonly swarm: Swarm;
+}
+
+const DAY_SECS = 86_400;
+const CLUSTER: Swarm = { nodes: [3, 3, 4, 5] };
+/** For a focus that is costly for other reasons. */
+const LIGHT: Swarm = { safetySecs: [300], clients: [2, 4], gossipIntervalMs: [1000, 2000, 5000] };
+
+const MIXED: Focus = { name: 'mixed faults', swarm: {} };
+
+const GC: Focus = {
+  name: 'tombstone GC',
+  swarm: {
+    nodes: [2, 3, 3, 4],
+    safetySecs: [600],
+    clients: [2, 4],
+    flowsPerHour: [60, 240],
+    operatorsPerHour: [120],
+    gossipIntervalMs: [2000, 5000],
+    pageRecords: [1000, 3, 2],
+    tombstoneTtlSecs: [10, 40],
+    ownershipTtlSecs: [5, 10],
+    sweepIntervalMs: [5000],
+    sweepCautionMs: [21_000],
+    crashesPerHour: [0, 6, 20],
+    absences: [1, 2, 3],
+  },
+};
+
+/** Real TTLs. Gossip is slow, because it is all that happens between the bursts. */
+const DAYS: Focus = {
+  name: 'days of uptime',
+  swarm: {
+    nodes: [2, 3, 3],
+    safetySecs: [4 * DAY_SECS, 10 * DAY_SECS],
+    activeSecs: [600],
+    clients: [2, 4],
+    flowsPerHour: [60, 240],
+    operatorsPerHour: [60],
+    gossipIntervalMs: [900_000, 1_800_000],
+    ownershipTtlSecs: [5400],
+    tombstoneTtlSecs: [DAY_SECS, 7 * DAY_SECS],
+    logSecs: [0],
+    crashesPerHour: [0, 6],
+    absences: [0, 1, 1],
+  },
+};
+
+const RESTORES: Focus = {
+  name: 'restores',
+  swarm: { ...CLUSTER, ...LIGHT, restoresPerHour: [30, 60], pageRecords: [1000, 50, 3, 3] },
+};
+
+const EMPTY_DISKS: Focus = {
+  name: 'empty disks',
+  swarm: { ...CLUSTER, ...LIGHT, emptiesPerHour: [15, 40], pageRecords: [50, 3] },
+};
+
+/** Long transfers that overlap, so that records arrive below the cursors of other transfers. */
+const REORDERING: Focus = {
+  name: 'reordering',
+  swarm: {
+    ...CLUSTER,
+    ...LIGHT,
+    flowsPerHour: [240],
+    reorderPpm: [500_000, 900_000],
+    duplicatePpm: [100_000, 300_000],
+    delayUs: [20_000, 150_000],
+    linkFaultsPerHour: [120],
+    partitionsPerHour: [40],
+    pageRecords: [1, 2, 3],
+    fanOut: [0, 1],
+  },
+};
+
+const TAKEOVERS: Focus = {
+  name: 'lease takeovers',
+  swarm: {
+    ...CLUSTER,
+    ...LIGHT,
+    flowsPerHour: [240],
+    gossipIntervalMs: [500, 1000],
+    ownershipTtlSecs: [3, 5, 10],
+    serverFailPpm: [200_000],
+    crashesPerHour: [30, 120],
+    pausesPerHour: [30, 120],
+    driftPpm: [0, 20_000],
+    faultSecs: [10, 20],
+  },
+};
+
+/** The write slot expires during most faults, so two nodes often append at once. */
+const LOG_WRITERS: Focus = {
+  name: 'duelling log writers',
+  swarm: {
+    ...CLUSTER,
+    ...LIGHT,
+    flowsPerHour: [240],
+    logSecs: [1, 2],
+    older: [0],
+    gossipIntervalMs: [1000],
+    ownershipTtlSecs: [3, 5],
+    delayUs: [20_000, 150_000],
+    partitionsPerHour: [120, 240],
+    linkFaultsPerHour: [60, 240],
+    pausesPerHour: [30, 120],
+    crashesPerHour: [30, 120],
+    restoresPerHour: [0, 0, 12],
+    faultSecs: [10],
+  },
+};
+
+const TURNS: readonly (readonly [Focus, WorkloadName])[] = [
+  [LOG_WRITERS, 'acme'],
+  [GC, 'kv'],
+  [MIXED, 'acme'],
+  [RESTORES, 'acme'],
+  [DAYS, 'acme'],
+  [REORDERING, 'kv'],
+  [MIXED, 'acme'],
+  [LOG_WRITERS, 'acme'],
+  [GC, 'acme'],
+  [RESTORES, 'kv'],
+  [MIXED, 'acme'],
+  [TAKEOVERS, 'acme'],
+  [GC, 'kv'],
+  [EMPTY_DISKS, 'acme'],
+  [LOG_WRITERS, 'acme'],
+  [MIXED, 'acme'],
+  [DAYS, 'acme'],
+  [REORDERING, 'acme'],
+  [MIXED, 'acme'],
+  [TAKEOVERS, 'kv'],
+];
+
+/** A run that is given its length cannot last for days, so it gets its GC from short TTLs. */
+export function focusOf(seed: number, { safetySecs }: { readonly safetySecs?: number }): Focus {
+  const [focus] = TURNS[seed % TURNS.length]!;
+  return focus === DAYS && safetySecs !== undefined ? GC : focus;
+}
+
+export function workloadAt(seed: number): WorkloadName {
+  return TURNS[seed % TURNS.length]![1];
+}

@@ -1,0 +1,49 @@
+// Derives a run's options from its seed. Each option is drawn on its own, so overriding one does not
+// change the others.
+
+import { Draws, stream } from '../lib/prng.ts';
+import { focusOf } from './focus.ts';
+import { OPTION_NAMES, type OptionName, type Options, optionSpec } from './options.ts';
+
+const PICK = stream('options');
+const VARY = stream('options.vary');
+
+/** Records that one flow creates, counting the intermediate versions that get synced. */
+const RECORDS_PER_FLOW = 8;
+const MAX_SETTLE_SECS = 100_000;
+/** Gossip rounds for the longest back-off to end, and for a few syncs and takeovers after it. */
+const SETTLE_ROUNDS = 30;
+
+/**
+ * The options for a seed: overrides, then the values of its focus, then swarm values, then
+ * defaults. Unless overridden, `livenessSecs` is extended to the time that the cluster needs to
+ * settle.
+ */
+export function resolve(seed: number, overrides: Partial<Options> = {}): Options {
+  const draws = new Draws(seed);
+  const focus = focusOf(seed, overrides);
+  const valueOf = (name: OptionName): number => {
+    const { swarm, variants, default: fallback } = optionSpec(name);
+    const isVaried = variants && draws.chance(valueOf('buggifyPpm'), VARY, stream(name), 0);
+    const values = focus.swarm[name] ?? (isVaried ? variants : swarm) ?? [fallback];
+    return overrides[name] ?? values[draws.below(values.length, PICK, stream(name), 0)]!;
+  };
+  const options = Object.fromEntries(OPTION_NAMES.map((name) => [name, valueOf(name)])) as Options;
+  return { ...options, livenessSecs: overrides.livenessSecs ?? settleSecs(options) };
+}
+
+/**
+ * Allows twice the estimated time for a node that lost its disk to refetch everything, delta by
+ * delta, with a timeout per lost message. Small deltas, slow links and many clients add up.
+ */
+function settleSecs(options: Options): number {
+  const { clients, flowsPerHour, activeSecs, safetySecs, pageRecords, lossPpm } = options;
+  const flows = (clients * flowsPerHour * (activeSecs || safetySecs)) / 3600;
+  const arrives = 1 - lossPpm / 1_000_000;
+  const lostSecs = (1 - arrives * arrives) * (options.exchangeTimeoutMs / 1000);
+  const pageSecs = (2 * options.delayUs) / 1_000_000 + lostSecs;
+  const fetchSecs = ((flows * RECORDS_PER_FLOW) / pageRecords) * pageSecs;
+  const roundsSecs = (SETTLE_ROUNDS * options.gossipIntervalMs) / 1000;
+  const neededSecs = Math.ceil(Math.max(2 * fetchSecs, roundsSecs));
+  return Math.max(options.livenessSecs, Math.min(neededSecs, MAX_SETTLE_SECS));
+}
