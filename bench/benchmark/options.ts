@@ -144,9 +144,9 @@ growth: memory and cost of one server process from 1,000 certificates to many
   --max-seconds 1800   give up after so long
   --peer pebble --peer-only   grow Pebble instead
 
-sim: speed of the simulator, five nodes with all checkers: default swarm, and like production
-  --seeds 10           seeds of a round
-  --rounds 3           rounds over the same seeds; the median is printed
+sim: mutants (deliberate bugs) that the simulator catches per CPU-minute
+  --seeds 10           seeds to try per mutant, unless the mutant declares more
+  --rounds 3           rounds, each with different seeds; the median is printed
   --json               the result as JSON on standard output
 
 join: a new, empty node meets one that holds much, while clients get certificates

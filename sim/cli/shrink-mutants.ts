@@ -16,18 +16,18 @@ export const shrinkMutants: Command = async (session) => {
   const { only = '' } = values;
   const chosen = MUTANTS.filter(({ name }) => name.includes(only));
   if (chosen.length === 0) {
-    session.print(`no defect has "${only}" in its name`);
+    session.print(`no mutant has "${only}" in its name`);
     return USAGE_CODE;
   }
-  session.print(' steps  became percent  runs  defect');
+  session.print(' steps  became percent  runs  mutant');
   let done = 0;
   const percents: number[] = [];
-  session.progress(`0/${chosen.length} defects`);
+  session.progress(`0/${chosen.length} mutants`);
   const tasks = chosen.map(({ name }) => ({ name }));
   for await (const shrunk of inOrder(jobsOf(values), 'smallestRun', tasks)) {
     session.progress('');
     percents.push(...tell(session, chosen[done++]!.name, shrunk));
-    session.progress(`${done}/${chosen.length} defects`);
+    session.progress(`${done}/${chosen.length} mutants`);
   }
   session.progress('');
   const average = percents.reduce((sum, each) => sum + each, 0) / Math.max(1, percents.length);
