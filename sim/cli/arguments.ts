@@ -18,6 +18,7 @@ const VALUED = {
   seeds: 'NUMBER',
   from: 'NUMBER',
   jobs: 'NUMBER',
+  minutes: 'NUMBER',
   'max-events': 'NUMBER',
   html: 'FILE',
   replay: 'FILE',
@@ -35,6 +36,7 @@ const BARE = [
   'shrink',
   'mutants',
   'exhaustive',
+  'hunt',
   'rewrite',
   'plan',
   'quiet',
@@ -67,6 +69,12 @@ const WAYS = [
   ['--html FILE', 'Save the run as a space-time diagram.'],
   ['--shrink [--out FILE]', 'Reduce a failing run to a small scenario file.'],
   ['--replay FILE', 'Run a scenario file.'],
+  [
+    '--hunt [--minutes 10]',
+    'Search fresh seeds on all cores, favouring those that reach rare probes. Also takes ' +
+      '--seeds, --from, --jobs and --max-events.',
+  ],
+  ['       [--out DIR]', 'Save shrunk failures in DIR. Default: hunt-failures.'],
   ['--capsule FILE', "Replay a real server's recording (see [debug] record_dir)."],
   ['--mutants [--seeds-per 20]', 'Inject deliberate bugs (mutants) and check that each is caught.'],
   ['          [--only NAME]', 'Run only the mutants whose name contains NAME.'],

@@ -2,6 +2,7 @@
 
 import type { Arguments } from './arguments.ts';
 import { runExhaustive } from './exhaustive.ts';
+import { runHunt } from './hunt.ts';
 import { runMutants } from './mutants.ts';
 import { runOne } from './one.ts';
 import { runRecording } from './recording.ts';
@@ -12,6 +13,7 @@ import { shrinkMutants } from './shrink-mutants.ts';
 import { runSwarm } from './swarm.ts';
 
 export function commandFor({ flags, values }: Arguments): Command {
+  if (flags.has('hunt') || values.minutes !== undefined) return runHunt;
   if (flags.has('exhaustive')) return runExhaustive;
   if (flags.has('mutants')) return flags.has('shrink') ? shrinkMutants : runMutants;
   if (values.capsule !== undefined) return runRecording;
