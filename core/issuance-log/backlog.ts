@@ -19,9 +19,9 @@ export class Backlog {
     return this.#serials.size;
   }
 
-  /** Another page of a scan would not fit. */
+  /** Another page of a scan would not fit. An empty backlog takes a page of any size. */
   get isFull(): boolean {
-    return this.#serials.size + LIMITS.selectionPage > this.#limit;
+    return this.size > 0 && this.#serials.size + LIMITS.selectionPage > this.#limit;
   }
 
   /** The database has entries that are not listed here. */

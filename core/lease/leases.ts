@@ -198,7 +198,9 @@ export class Leases {
     const before = this.#watched.get(text);
     if (before !== undefined && isSame(before.lease, lease)) return;
     this.#drop(text);
-    if (this.size >= (this.#options.maxWatched ?? LIMITS.watchedLeases)) {
+    // An unwatched lease never expires, so its holder would neither renew it nor stop working.
+    const isFull = this.size >= (this.#options.maxWatched ?? LIMITS.watchedLeases);
+    if (isFull && !this.#isOwn(lease)) {
       this.#hasOverflowed = true;
       return;
     }

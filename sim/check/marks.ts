@@ -12,7 +12,6 @@ export const MARKS = {
   'an expired order was swept': 'it must not come back from a peer that still has it',
   'the nonce window wrapped': 'the bit of an old nonce now belongs to a new one',
   'a cursor was invalidated': 'a record may have arrived below it, so the transfer starts over',
-  'the write slot of the log was taken over': 'two nodes may now append at once',
   'a full reconciliation ran': 'a node that missed a tombstone takes nothing back',
   'a lease was taken over': 'somebody works on for a node that fell silent',
   'a lease was refused to a retry': 'another node is still working on the same request',
