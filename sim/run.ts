@@ -54,41 +54,75 @@ const FAULTS: ReadonlySet<Decision['kind']> = new Set<Fault['kind']>([
 ]);
 
 export function run(plan: Plan, cast: Setup): Result {
-  return withLimits(plan.options, () => execute(plan, cast));
+  return withLimits(plan.options, () => new Run(plan, cast).finish());
 }
 
-function execute(plan: Plan, cast: Setup): Result {
-  const { options, seed } = plan;
-  const recorder = new Recorder(
-    options.liars > 0 ? cast.checkers.filter((make) => !make().believesPeers) : cast.checkers,
-    cast.traceSink,
-    cast.maxViolations,
-  );
-  const crypto = cryptoOf(plan, cast);
-  const build = cast.build?.(soundBuild(crypto)) ?? soundBuild(crypto);
-  const world = new Simulation(seed, options, recorder, { crypto, build, modules: cast.modules });
-  const faults = new Faults(world);
-  const actors = cast.actors.map((make) => make(world));
-  world.begin(actors);
-  for (const decision of plan.decisions) {
-    if (happens(decision, options)) place(world, faults, actors, decision);
+/**
+ * A run whose safety phase can be advanced one queue entry at a time. Create, step and finish it
+ * inside `withLimits`, or the plan's limits do not apply.
+ */
+export class Run {
+  readonly world: Simulation;
+  readonly recorder: Recorder;
+  readonly #faults: Faults;
+  readonly #maxEvents: number;
+
+  constructor(plan: Plan, cast: Setup) {
+    const { options, seed } = plan;
+    const recorder = new Recorder(
+      options.liars > 0 ? cast.checkers.filter((make) => !make().believesPeers) : cast.checkers,
+      cast.traceSink,
+      cast.maxViolations,
+    );
+    const crypto = cryptoOf(plan, cast);
+    const build = cast.build?.(soundBuild(crypto)) ?? soundBuild(crypto);
+    const world = new Simulation(seed, options, recorder, { crypto, build, modules: cast.modules });
+    this.world = world;
+    this.recorder = recorder;
+    this.#faults = new Faults(world);
+    this.#maxEvents = cast.maxEvents ?? Number.POSITIVE_INFINITY;
+    world.begin(cast.actors.map((make) => make(world)));
+    for (const decision of plan.decisions) {
+      if (happens(decision, options)) this.schedule(decision);
+    }
   }
 
-  const maxEvents = cast.maxEvents ?? Number.POSITIVE_INFINITY;
-  const goesOn = (): boolean => {
-    return world.failure === undefined && !recorder.isOver && recorder.events < maxEvents;
-  };
-  const safetyEndUs = options.safetySecs * SECOND;
-  while (goesOn() && world.queue.runNext(safetyEndUs));
-  if (goesOn()) {
-    world.enter('liveness');
-    faults.heal();
-    for (const actor of actors) actor.heal();
-    settle(world, recorder, safetyEndUs + options.livenessSecs * SECOND, goesOn);
+  /** False once the core has thrown, or the limit on violations or events is reached. */
+  canContinue(): boolean {
+    const { world, recorder } = this;
+    return world.failure === undefined && !recorder.isOver && recorder.events < this.#maxEvents;
   }
-  if (goesOn()) conclude(world, recorder);
-  world.enter('end');
-  return resultOf(world, recorder);
+
+  /**
+   * Schedules a decision. Ties run in the order scheduled, so a decision added mid-run behaves like
+   * a planned one only if nothing else is queued for its time yet.
+   */
+  schedule(decision: Decision): void {
+    place(this.world, this.#faults, this.world.actors, decision);
+  }
+
+  /** Runs the next queue entry of the safety phase. Returns false if none is due by `untilUs`. */
+  step(untilUs: number = Number.POSITIVE_INFINITY): boolean {
+    const { queue, options } = this.world;
+    return this.canContinue() && queue.runNext(Math.min(untilUs, options.safetySecs * SECOND));
+  }
+
+  /** Runs the rest of the safety phase, then the liveness phase and the final checks. */
+  finish(): Result {
+    const { world, recorder } = this;
+    const { safetySecs, livenessSecs } = world.options;
+    const goesOn = (): boolean => this.canContinue();
+    while (this.step());
+    if (goesOn()) {
+      world.enter('liveness');
+      this.#faults.heal();
+      for (const actor of world.actors) actor.heal();
+      settle(world, recorder, (safetySecs + livenessSecs) * SECOND, goesOn);
+    }
+    if (goesOn()) conclude(world, recorder);
+    world.enter('end');
+    return resultOf(world, recorder);
+  }
 }
 
 function cryptoOf({ options }: Plan, { realCrypto }: Setup): SimCrypto {
