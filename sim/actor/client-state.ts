@@ -113,7 +113,7 @@ export interface ClientState {
   readonly index: number;
   readonly habits: Habits;
   /** The node it stays with when clients are sticky. */
-  readonly node: number;
+  node: number;
   /** Its IP address, in runs with rate limits. */
   readonly address: string | undefined;
   key: SimKey;

@@ -52,7 +52,8 @@ class Clients implements Actor {
 
   perform(decision: Decision): void {
     const { client, operation, with: input } = decision as ClientDecision;
-    this.#begin(this.#client(client), operation, input, false);
+    if (operation === 'connect') this.#client(client).node = Number(input['node']);
+    else this.#begin(this.#client(client), operation, input, false);
   }
 
   heal(): void {

@@ -78,6 +78,7 @@ export const OPERATIONS: {
     revoke: { by: BY, pick: PICK },
     download: { pick: PICK, full: OFF },
     contact: { contact: { notation: TEXTS } },
+    connect: { node: { notation: NODE } },
     'look-account': {},
     'look-order': { pick: PICK },
     orders: {},

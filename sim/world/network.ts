@@ -45,6 +45,8 @@ const SECOND_DELAY = stream('network.delay.duplicate');
 const SPAN = 4096;
 
 export class Network {
+  /** Reports when a message in flight will arrive, for animation. */
+  onTravel: ((message: Message, arrivalUs: number) => void) | undefined;
   readonly #host: NetworkHost;
   readonly #links = new Map<number, Link>();
   #messages = 0;
@@ -119,6 +121,7 @@ export class Network {
       if (arrivalUs < link.lastArrivalUs) arrivalUs = link.lastArrivalUs;
       link.lastArrivalUs = arrivalUs;
     }
+    this.onTravel?.(message, arrivalUs);
     queue.add(arrivalUs, () => {
       if (isDamaged) this.#drop(message, 'damaged');
       else if (link.cuts > 0) this.#drop(message, 'cut');
