@@ -8,7 +8,7 @@ import * as assert from 'uvu/assert';
 import { filesUnder, ROOT, SHIPPED, SOURCES } from './testing/sources.ts';
 
 /** `sim/cli` is the shell of the simulator: files and arguments, nothing that decides. */
-const FOLDERS = ['core', 'io', 'sim/cli', 'sim', 'server', 'bench'] as const;
+const FOLDERS = ['core', 'io', 'sim/cli', 'sim/play/browser', 'sim', 'server', 'bench'] as const;
 type Folder = (typeof FOLDERS)[number];
 
 /** Which folders a folder's shipped code may import. */
@@ -17,6 +17,7 @@ const MAY_IMPORT: { readonly [F in Folder]: readonly Folder[] } = {
   io: ['core'],
   sim: ['core'],
   'sim/cli': ['core', 'io', 'sim', 'server'],
+  'sim/play/browser': ['sim'],
   server: ['core', 'io'],
   bench: ['core', 'io', 'server', 'sim'],
 };
@@ -29,7 +30,7 @@ const ROOMS: { readonly [top: string]: string } = {
   core: 'host . kv ca revocation notifications audit acme operators issuance-log cluster object web contract runtime gossip lease crdt lib',
   io: 'driver store channel identity config validate config/setting files crypto .',
   server: '. cli console welcome http admin jobs records node peer issuance-log ca x509 host',
-  sim: 'cli hunt viewer mutants scenario . kv trace invariant check actor world plan exhaustive lib',
+  sim: 'cli hunt play viewer mutants scenario . kv trace invariant check actor world plan exhaustive lib',
   bench: 'repo tests deploy benchmark interop chaos crash database load rig',
 };
 

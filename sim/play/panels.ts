@@ -1,0 +1,108 @@
+// Renders the playground's text: cluster controls, the suggested next step, the checkers' status,
+// the event log and the final verdict.
+
+import { counted } from '../../core/lib/time.ts';
+import type { Violation } from '../check/checker.ts';
+import { endpointName } from '../plan/plan.ts';
+import { escapeHtml } from '../trace/html.ts';
+import { contentText } from '../trace/line.ts';
+import { recordsIn } from './activity.ts';
+import { membersOf, ordersIn } from './controls.ts';
+import { button, clockText, type View } from './markup.ts';
+import type { Outcome } from './playground.ts';
+
+/** Readable names for the wire's message kinds. */
+const MESSAGES: { readonly [kind: string]: string } = {
+  ask: 'sync request',
+  page: 'sync response',
+  introduce: 'handshake',
+  introduction: 'handshake response',
+  relay: 'forwarded request',
+  relayed: 'forwarded response',
+};
+
+export function renderActions(view: View): string {
+  const isSplit = view.play.activity.partitions.size > 0;
+  return [
+    button(view, 'order', `Order a certificate at n${view.selected}`, { style: 'primary' }),
+    isSplit
+      ? button(view, 'heal', 'Heal network', { style: 'heal' })
+      : button(view, 'partition', 'Partition network'),
+    button(view, 'add', 'Add a node'),
+  ].join('');
+}
+
+/** Suggests what to try next. */
+export function renderHint({ play }: View): string {
+  const { activity, plan, nowUs } = play;
+  const past = plan.decisions.filter(({ atUs }) => atUs <= nowUs);
+  const has = (kind: string): boolean => past.some((one) => one.kind === kind);
+  if (!play.run.canContinue()) return 'The run has failed. <b>Finish</b> to see why.';
+  if (play.isOver) return 'The run has reached its time limit. <b>Finish</b> or start over.';
+  if (activity.partitions.size > 0) {
+    return 'Both sides keep issuing. Select a node on each side and order, then <b>heal</b> the network.';
+  }
+  if (membersOf(play).some(({ isUp }) => !isUp)) {
+    return 'The other nodes carry on. Order at one of them, then <b>restart</b> the crashed node.';
+  }
+  if (ordersIn(past) === 0) return '<b>Order a certificate</b> and watch it spread to every node.';
+  if (activity.certificates.size === 0) {
+    return 'The client registers, passes a challenge and finalizes its order. This takes a few seconds.';
+  }
+  if (!has('partition')) return 'Gossip copies it to every node. Now <b>partition</b> the network.';
+  if (!has('crash'))
+    return 'The sides merge once their back-off ends. Next, select a node and <b>crash</b> it.';
+  return '<b>Finish</b> to get the verdict and a scenario file that replays this run.';
+}
+
+export function renderChecks({ play }: View): string {
+  const { checkers, violations } = play.run.recorder;
+  if (play.run.world.failure !== undefined)
+    return '<span class="badge bad">A node threw an error</span>';
+  const [first] = violations;
+  if (first !== undefined)
+    return `<span class="badge bad">Violated: ${escapeHtml(first.promise)}</span>`;
+  return `<span class="badge good">✓ ${checkers.length} checkers, no violations</span>`;
+}
+
+/** While paused, describes the message that the last step delivered or dropped. */
+export function renderLatest({ play, isPaused }: View): string {
+  if (play.isReplaying) return 'Replaying the run…';
+  const seen = play.activity.latest;
+  if (!isPaused || seen === undefined) return '';
+  if (seen.kind !== 'delivered' && seen.kind !== 'dropped') {
+    return escapeHtml(play.activity.log[0]!.text);
+  }
+  const { from, to, content } = seen.message;
+  const count = recordsIn(content);
+  const what = MESSAGES[content.kind] ?? contentText(content);
+  const load = count > 0 ? ` with ${counted(count, 'record')}` : '';
+  const fate = seen.kind === 'dropped' ? ` was dropped (${seen.why})` : ' arrived';
+  return escapeHtml(`${endpointName(from)} → ${endpointName(to)}: ${what}${load}${fate}`);
+}
+
+export function renderLog({ play }: View): string {
+  const start = { atUs: 0, tone: 'plain', text: `The cluster started with seed ${play.plan.seed}` };
+  const items = [...play.activity.log, start].map(({ atUs, tone, text }) => {
+    return `<li class="${tone}"><time>${clockText(atUs)}</time><span>${escapeHtml(text)}</span></li>`;
+  });
+  return items.join('');
+}
+
+/** `command` replays the downloaded file. */
+export function renderOutcome({ result }: Outcome, command: string): string {
+  const { verdict, violations, failure, events, virtualUs, traceHash } = result;
+  const summary =
+    verdict === 'pass'
+      ? '<p>The simulator ended all faults, started any spare nodes and placed a last round of orders. The cluster converged, and every invariant held.</p>'
+      : `${failure === undefined ? '' : `<pre>${escapeHtml(failure)}</pre>`}${violations.map(renderViolation).join('')}`;
+  return `<h2 id="outcome-title">Verdict: <span id="verdict" class="${verdict === 'pass' ? 'good' : 'bad'}">${verdict}</span></h2>
+${summary}
+<dl><dt>Trace hash</dt><dd><code id="hash">${traceHash}</code></dd><dt>Events</dt><dd>${events}</dd><dt>Virtual time</dt><dd>${clockText(virtualUs)}</dd></dl>
+<p>Download the scenario and replay it in Node.js to get the same trace hash:</p>
+<pre tabindex="0">${escapeHtml(command)}</pre>`;
+}
+
+function renderViolation({ promise, checker, atUs, explanation }: Violation): string {
+  return `<p><b>${escapeHtml(promise)}</b> <span class="muted">(${escapeHtml(checker)}, at ${clockText(atUs)})</span></p><pre>${escapeHtml(explanation.join('\n'))}</pre>`;
+}

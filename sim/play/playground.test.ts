@@ -1,0 +1,177 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { SECOND } from '../lib/clock.ts';
+import { Draws, stream } from '../lib/prng.ts';
+import type { Options } from '../plan/options.ts';
+import type { Plan } from '../plan/plan.ts';
+import { workloadOf } from '../registry.ts';
+import type { Setup } from '../run.ts';
+import { judge } from '../scenario/run.ts';
+import { readScenario } from '../scenario/scenario.ts';
+import { lineOf } from '../trace/line.ts';
+import { type ControlName, isEnabled, membersOf, skewUs, use } from './controls.ts';
+import { renderInspector } from './inspector.ts';
+import * as panels from './panels.ts';
+import { playgroundPlan } from './plan.ts';
+import { type Outcome, Playground } from './playground.ts';
+import { certificatesOf, renderNodes, renderWires, statusOf } from './stage.ts';
+
+const ACME: Setup = workloadOf({});
+const MONKEY = stream('playground.test');
+
+function start(overrides: Partial<Options> = {}, seed = 1, setup = ACME): Playground {
+  return new Playground(playgroundPlan(seed, { nodes: 3, joins: 1, ...overrides }) as Plan, setup);
+}
+
+/** Completes a pending replay in small slices, as the page does, and lets time pass. */
+function wait(play: Playground, secs: number): void {
+  while (play.isReplaying) play.advance(0, 100);
+  play.advance(secs * SECOND);
+}
+
+function finish(play: Playground): Outcome {
+  play.finish();
+  wait(play, 0);
+  return play.outcome!;
+}
+
+/** Each node's certificate numbers; a revoked one is negative. */
+function holdings(play: Playground): number[][] {
+  return membersOf(play).map((machine) => {
+    return certificatesOf(play, machine).map((one) => (one.isRevoked ? -one.number : one.number));
+  });
+}
+
+function replay({ scenario, result }: Outcome, setup = ACME): void {
+  const judged = judge(readScenario(scenario, 'playground.toml'), setup);
+  assert.is(judged.complaint, undefined);
+  assert.is(judged.result.traceHash, result.traceHash);
+}
+
+test('both sides of a partition issue, and merge when it heals', () => {
+  const play = start({ nodes: 4 });
+  wait(play, 5);
+  use(play, 'partition', 0);
+  use(play, 'order', 0);
+  wait(play, 40);
+  use(play, 'order', 3);
+  wait(play, 40);
+  assert.equal(holdings(play), [[1], [1], [2], [2]]);
+  assert.is(statusOf(play, play.run.world.nodes[0]!)[1], 'behind');
+  use(play, 'revoke', 2, [...play.activity.certificates.keys()][1]);
+  use(play, 'heal', 0);
+  use(play, 'add', 0);
+  assert.is(membersOf(play).length, 4, 'controls do nothing during a replay');
+  wait(play, 0);
+  use(play, 'add', 0);
+  wait(play, 40);
+  assert.equal(holdings(play), Array(5).fill([1, -2]));
+  assert.not(isEnabled(play, 'add', 0));
+  const outcome = finish(play);
+  assert.is(outcome.result.verdict, 'pass');
+  replay(outcome);
+});
+
+test('a crashed node stays down until it is restarted, and a clock can be skewed and reset', () => {
+  const play = start();
+  const machine = () => play.run.world.nodes[1]!;
+  wait(play, 3);
+  use(play, 'crash', 1);
+  use(play, 'skew', 1, '-1');
+  wait(play, 30);
+  assert.not(machine().isUp || isEnabled(play, 'order', 1));
+  assert.is(skewUs(play, machine()), -3600 * SECOND);
+  use(play, 'reset-clock', 1);
+  use(play, 'restart', 1);
+  wait(play, 0);
+  assert.ok(machine().isUp);
+  assert.is(skewUs(play, machine()), 0);
+});
+
+test('whatever the user does, the scenario replays the events that were watched', () => {
+  const names: ControlName[] = ['order', 'partition', 'isolate', 'heal', 'crash', 'restart'];
+  names.push('restart', 'skew', 'reset-clock', 'add');
+  // Latencies of a few microseconds make ties in the queue common.
+  const crowded = { delayUs: 2, diskUs: 2, readUs: 1 };
+  const busy = { flowsPerHour: 200, crashesPerHour: 100, partitionsPerHour: 200, lossPpm: 20_000 };
+  for (const [seed, overrides] of [crowded, busy].entries()) {
+    // The duration in a fault's line is rewritten when the user ends the fault.
+    const sinkInto = (lines: string[]): Setup => ({
+      ...ACME,
+      traceSink: (seen, index) => {
+        // Only the first run to reach an event counts, because later ones are replays.
+        lines[index] ??= seen.kind === 'fault' ? `fault ${seen.atUs}` : lineOf(seen, index);
+      },
+    });
+    const watched: string[] = [];
+    const play = start(overrides, seed, sinkInto(watched));
+    const draws = new Draws(seed).sequence(MONKEY, 0);
+    for (let count = 0; count < 40; count++) {
+      if (draws.below(3) === 0) wait(play, 1);
+      for (let steps = draws.below(4); steps > 0; steps--) play.step();
+      use(play, draws.pick(names), draws.pick(membersOf(play)).index, '1');
+      wait(play, 0);
+    }
+    const live = [...watched];
+    const replayed: string[] = [];
+    replay(finish(play), sinkInto(replayed));
+    assert.ok(live.length > 500, `${live.length} events`);
+    assert.equal(replayed.slice(0, live.length), live);
+  }
+});
+
+test('the user can continue after a verdict, until the time limit', () => {
+  const play = start({ safetySecs: 8 });
+  wait(play, 2);
+  const first = finish(play);
+  use(play, 'order', 2);
+  wait(play, 100);
+  assert.ok(play.isOver && !isEnabled(play, 'order', 0));
+  const second = finish(play);
+  assert.is.not(second.result.traceHash, first.result.traceHash);
+  assert.match(second.scenario, 'safetySecs = 8');
+  replay(second);
+});
+
+test('a violation is shown as text, and the scenario expects it', () => {
+  const finding = { promise: 'no <node> crashes', nodes: [], explanation: ['<b>it did</b>'] };
+  const setup: Setup = {
+    ...ACME,
+    maxViolations: 1,
+    checkers: [() => ({ name: 'strict', watches: ['crash'], observe: () => finding })],
+  };
+  const play = start({}, 1, setup);
+  const view = { play, selected: 0, isPaused: false };
+  assert.match(panels.renderChecks(view), 'no violations');
+  use(play, 'crash', 0);
+  wait(play, 5);
+  assert.match(panels.renderChecks(view), 'Violated: no &lt;node&gt; crashes');
+  assert.match(panels.renderHint(view), 'The run has failed');
+  const outcome = finish(play);
+  assert.match(panels.renderOutcome(outcome, 'sim'), '&lt;b&gt;it did');
+  assert.match(outcome.scenario, 'violates = "no <node> crashes"');
+  replay(outcome, setup);
+});
+
+test('the views show messages, cut links, certificates, leases and the version vector', () => {
+  const play = start();
+  const view = { play, selected: 1, isPaused: true };
+  const layout = new Map([0, 1, 2].map((index) => [index, [10 * index, 10] as const]));
+  wait(play, 5);
+  use(play, 'order', 1);
+  assert.match(renderWires(view, layout), 'flight client');
+  play.step();
+  assert.match(panels.renderLatest(view), /^\w\d → \w\d: .* arrived$/);
+  wait(play, 30);
+  use(play, 'isolate', 1);
+  assert.is(renderWires(view, layout).match(/link cut/g)?.length, 2);
+  assert.match(panels.renderActions(view), 'Heal network');
+  assert.match(renderNodes(view, layout), 'Node n2, up to date, 1 certificate');
+  assert.match(panels.renderLog(view), 'n1 issued certificate 1 for app1.example');
+  const inspector = renderInspector(view);
+  assert.match(inspector, 'Revoke certificate 1');
+  assert.match(inspector, '<td>order app1.example</td><td>n1</td>');
+  assert.match(inspector, /<td>n2\.[^<]+<\/td><td>[1-9]\d*<\/td><td>0<\/td>/);
+});
+
+test.run();

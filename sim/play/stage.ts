@@ -1,0 +1,99 @@
+// Renders the cluster: a card for each node, and an SVG layer with links and messages in flight.
+// Positions are percentages of the stage, so the picture scales without measuring anything.
+
+import { sameVector } from '../../core/crdt/version-vector.ts';
+import { counted } from '../../core/lib/time.ts';
+import { vectorOfDisk } from '../check/explanation.ts';
+import type { Machine } from '../world/machine.ts';
+import { type Flight, offsetText } from './activity.ts';
+import { isCut, membersOf, skewUs } from './controls.ts';
+import { chip, type View } from './markup.ts';
+import type { Playground } from './playground.ts';
+
+export type Point = readonly [x: number, y: number];
+/** Positions by node index. */
+export type Layout = ReadonlyMap<number, Point>;
+
+/** Where the clients are. */
+export const CENTER: Point = [50, 52];
+const MAX_CHIPS = 4;
+const RADIUS = { gossip: 3, delta: 7, client: 6, lost: 4 } as const;
+
+export function renderWires({ play }: View, layout: Layout): string {
+  const members = membersOf(play);
+  const links = members.flatMap((a, at) => {
+    return members.slice(at + 1).map((b) => {
+      const style = isCut(play, a.index, b.index) ? 'cut' : a.isUp && b.isUp ? 'open' : 'idle';
+      return line(`link ${style}`, layout.get(a.index)!, layout.get(b.index)!);
+    });
+  });
+  const flights = play.activity.flightsAt(play.nowUs);
+  return links.join('') + flights.map((one) => renderFlight(one, play.nowUs, layout)).join('');
+}
+
+export function renderNodes({ play, selected }: View, layout: Layout): string {
+  const cards = membersOf(play).map((machine) => {
+    const { index } = machine;
+    const [x, y] = layout.get(index)!;
+    const [tone, status] = statusOf(play, machine);
+    const held = certificatesOf(play, machine);
+    const shown = held.slice(held.length > MAX_CHIPS ? 1 - MAX_CHIPS : 0);
+    const more = held.length > shown.length ? `<small>+${held.length - shown.length}</small>` : '';
+    const chips = shown.map(({ number, isRevoked }) => chip(number, isRevoked)).join('');
+    const skew = skewUs(play, machine);
+    const clock = skew === 0 ? '' : `clock ${offsetText(skew)}`;
+    const name = [`Node n${index}`, status, counted(held.length, 'certificate'), clock].join(', ');
+    return `<button type="button" class="node ${tone}" style="left:${percent(x)};top:${percent(y)}" data-do="select" data-with="${index}" aria-pressed="${index === selected}" aria-label="${name}"><b>n${index}</b><span class="status">${status}</span><span class="chips">${more}${chips}</span><span class="skew">${clock}</span></button>`;
+  });
+  return cards.join('');
+}
+
+/** The certificates on a node's disk, oldest first. */
+export function certificatesOf({ activity }: Playground, { disk }: Machine) {
+  return [...activity.certificates].flatMap(([serial, { name, number }]) => {
+    const status = disk.get('certificate', serial)?.fields['status'];
+    return status === undefined ? [] : [{ serial, name, number, isRevoked: status === 'revoked' }];
+  });
+}
+
+/** For each origin, the last write that any node has seen. */
+export function newestVector(play: Playground): ReadonlyMap<string, number> {
+  const newest = new Map<string, number>();
+  for (const { disk } of membersOf(play)) {
+    for (const [origin, seq] of vectorOfDisk(disk)) {
+      newest.set(origin, Math.max(seq, newest.get(origin) ?? 0));
+    }
+  }
+  return newest;
+}
+
+export function statusOf(play: Playground, machine: Machine): readonly [tone: string, string] {
+  if (!machine.isUp) return ['bad', 'down'];
+  if (play.activity.crashes.has(machine.index)) return ['bad', 'crashing'];
+  if (machine.isPaused) return ['warn', 'paused'];
+  if (machine.node?.ready !== true) return ['warn', 'starting'];
+  const isCurrent = sameVector(vectorOfDisk(machine.disk), newestVector(play));
+  return isCurrent ? ['good', 'up to date'] : ['warn', 'behind'];
+}
+
+function renderFlight(flight: Flight, nowUs: number, layout: Layout): string {
+  const { message, kind, sentUs, arrivalUs } = flight;
+  const [from = CENTER, to = CENTER] = [layout.get(message.from), layout.get(message.to)];
+  const progress = (nowUs - sentUs) / Math.max(1, arrivalUs - sentUs);
+  const part = kind === 'lost' ? Math.min(progress, 0.45) : progress;
+  const along = (share: number): Point => {
+    return [from[0] + (to[0] - from[0]) * share, from[1] + (to[1] - from[1]) * share];
+  };
+  const [x, y] = along(part);
+  const opacity = kind === 'lost' ? Math.min(1, 2 - 2 * progress) : 1;
+  const trail = line('trail', along(Math.max(0, part - 0.12)), [x, y]);
+  return `<g class="flight ${kind}" opacity="${opacity.toFixed(2)}">${trail}<circle cx="${percent(x)}" cy="${percent(y)}" r="${RADIUS[kind]}"/></g>`;
+}
+
+function line(style: string, [x1, y1]: Point, [x2, y2]: Point): string {
+  return `<line class="${style}" x1="${percent(x1)}" y1="${percent(y1)}" x2="${percent(x2)}" y2="${percent(y2)}"/>`;
+}
+
+function percent(value: number): string {
+  return `${value.toFixed(2)}%`;
+}
