@@ -21,6 +21,7 @@ const VALUED = {
   minutes: 'NUMBER',
   'max-events': 'NUMBER',
   html: 'FILE',
+  play: 'FILE',
   replay: 'FILE',
   out: 'FILE',
   'seeds-per': 'NUMBER',
@@ -67,6 +68,7 @@ const WAYS = [
   ['--plan', "Print the seed's faults and client actions without running them."],
   ['--max-events 5000', 'Stop after 5000 events.'],
   ['--html FILE', 'Save the run as a space-time diagram.'],
+  ['--play FILE.html', 'Write a page that runs an interactive cluster in the browser.'],
   ['--shrink [--out FILE]', 'Reduce a failing run to a small scenario file.'],
   ['--replay FILE', 'Run a scenario file.'],
   [

@@ -5,6 +5,7 @@ import { runExhaustive } from './exhaustive.ts';
 import { runHunt } from './hunt.ts';
 import { runMutants } from './mutants.ts';
 import { runOne } from './one.ts';
+import { writePlayground } from './play.ts';
 import { runRecording } from './recording.ts';
 import { replay } from './replay.ts';
 import type { Command } from './session.ts';
@@ -14,6 +15,7 @@ import { runSwarm } from './swarm.ts';
 
 export function commandFor({ flags, values }: Arguments): Command {
   if (flags.has('hunt') || values.minutes !== undefined) return runHunt;
+  if (values.play !== undefined) return writePlayground;
   if (flags.has('exhaustive')) return runExhaustive;
   if (flags.has('mutants')) return flags.has('shrink') ? shrinkMutants : runMutants;
   if (values.capsule !== undefined) return runRecording;
