@@ -42,6 +42,7 @@ test('arguments that the playground cannot use are rejected with the fix', () =>
       [[file, '--nodes', '11'], /room for 10 nodes, not 11; lower --nodes/],
       [[file, '--clients', '0'], /raise --clients/],
       [[file, '--safety-secs', '3601'], /3600 at most/],
+      [[file, '--buggify-ppm', '1'], /set them by name/],
       [[file, '--real-crypto'], /omit --real-crypto/],
       [[file, '--workload', 'kv'], /omit --workload/],
       [[file, '--seeds', '5'], /cannot be combined with --seeds/],

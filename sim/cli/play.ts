@@ -19,8 +19,7 @@ export const writePlayground: Command = ({ called, print, arguments: given }) =>
   // Otherwise `--play --quiet` would write a file named `--quiet`.
   if (!/\.html?$/i.test(file))
     return fail('the file name must end in .html, as in --play play.html');
-  if (given.workload !== 'acme')
-    return fail('only the acme workload is supported; omit --workload');
+  if (given.workload === 'kv') return fail('only the acme workload is supported; omit --workload');
   const other = [...Object.keys(others), ...given.flags].find((name) => name !== 'workload');
   if (other !== undefined) return fail(`cannot be combined with --${other}`);
   const plan = playgroundPlan(Number(seed), given.overrides);

@@ -2,6 +2,7 @@
 // machines that the user can add. Nothing happens unprompted unless a rate option asks for it.
 
 import { Draws } from '../lib/prng.ts';
+import { inBursts, planAbsences } from '../plan/long-runs.ts';
 import { type Options, quiet } from '../plan/options.ts';
 import { happens, type Plan, sorted } from '../plan/plan.ts';
 import { PLANNERS } from '../registry.ts';
@@ -35,8 +36,11 @@ export function playgroundPlan(seed: number, overrides: Partial<Options> = {}): 
     return `--safety-secs can be ${MAX_SAFETY_SECS} at most`;
   if (options.clients === 0) return 'ordering certificates needs a client; raise --clients';
   if (options.realCrypto === 1) return 'real cryptography needs Node.js; omit --real-crypto';
+  if (options.buggifyPpm > 0) return 'the seed picks no limits here; set them by name instead';
   const draws = new Draws(seed);
-  const planned = PLANNERS.flatMap((planner) => planner(draws, options));
+  const planned = [...PLANNERS.map(inBursts), planAbsences].flatMap((planner) =>
+    planner(draws, options),
+  );
   const decisions = planned.filter((one) => one.kind !== 'join' && happens(one, options));
   return { seed, options, decisions: sorted(decisions) };
 }

@@ -91,8 +91,8 @@ test('a crashed node stays down until it is restarted, and a clock can be skewed
 test('whatever the user does, the scenario replays the events that were watched', () => {
   const names: ControlName[] = ['order', 'partition', 'isolate', 'heal', 'crash', 'restart'];
   names.push('restart', 'skew', 'reset-clock', 'add');
-  // Latencies of a few microseconds make ties in the queue common.
-  const crowded = { delayUs: 2, diskUs: 2, readUs: 1 };
+  // Latencies of a few microseconds make ties in the queue common. The limits must apply too.
+  const crowded = { delayUs: 2, diskUs: 2, readUs: 1, pushDelayMs: 1, firstBackOffMs: 50 };
   const busy = { flowsPerHour: 200, crashesPerHour: 100, partitionsPerHour: 200, lossPpm: 20_000 };
   for (const [seed, overrides] of [crowded, busy].entries()) {
     // The duration in a fault's line is rewritten when the user ends the fault.

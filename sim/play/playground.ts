@@ -13,6 +13,7 @@ import { workloadOf } from '../registry.ts';
 import { Run, type Setup } from '../run.ts';
 import { brokenPromises } from '../scenario/run.ts';
 import { readScenario, writeScenario } from '../scenario/scenario.ts';
+import { withLimits } from '../world/limits.ts';
 import { Activity } from './activity.ts';
 
 /** A decision without its time. */
@@ -93,7 +94,9 @@ export class Playground {
   step(): void {
     if (this.isReplaying) return;
     const { changes } = this.activity;
-    while (this.activity.changes === changes && this.run.step(this.#lastUs));
+    withLimits(this.#plan.options, () => {
+      while (this.activity.changes === changes && this.run.step(this.#lastUs));
+    });
   }
 
   /** Adds a decision to the plan and runs it now. */
@@ -148,13 +151,14 @@ export class Playground {
 
   #start(plan: Plan): Watched {
     const activity = new Activity(plan.options);
-    const run = new Run(plan, {
+    const setup: Setup = {
       ...this.#setup,
       traceSink: (seen, index, hash) => {
         activity.observe(seen);
         this.#setup.traceSink?.(seen, index, hash);
       },
-    });
+    };
+    const run = withLimits(plan.options, () => new Run(plan, setup));
     run.world.network.onTravel = (message, arrivalUs) => {
       activity.travel(message, run.world.nowUs, arrivalUs);
     };
@@ -171,7 +175,10 @@ export class Playground {
     assert(run.recorder.events === this.run.recorder.events, 'a replay repeats the live run');
     if (isFinal) {
       assert(run.recorder.hash.hex() === this.run.recorder.hash.hex(), 'the trace hashes agree');
-      this.outcome = outcomeOf(plan, run.finish());
+      this.outcome = outcomeOf(
+        plan,
+        withLimits(plan.options, () => run.finish()),
+      );
       return;
     }
     this.#plan = plan;
@@ -182,8 +189,10 @@ export class Playground {
 
 /** Returns false if it stopped early because of `maxSteps`. */
 function stepUntil(run: Run, untilUs: number, maxSteps = Number.POSITIVE_INFINITY): boolean {
-  for (let steps = 0; steps < maxSteps; steps++) if (!run.step(untilUs)) return true;
-  return false;
+  return withLimits(run.world.options, () => {
+    for (let steps = 0; steps < maxSteps; steps++) if (!run.step(untilUs)) return true;
+    return false;
+  });
 }
 
 /** The plan as a scenario file yields it. The trace hash depends on a decision's key order. */
