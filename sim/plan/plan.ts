@@ -119,6 +119,25 @@ export interface LinkDecision extends Span {
   readonly corruptPpm: number;
 }
 
+export const MESSAGE_FATES = ['lost', 'duplicated', 'reordered', 'corrupted', 'altered'] as const;
+export type MessageFate = (typeof MESSAGE_FATES)[number];
+
+/** Decides the fate of one message: the first that `from` sends to `to` at or after `atUs`. */
+export interface MessageDecision extends At {
+  readonly kind: 'message';
+  readonly from: Endpoint;
+  readonly to: Endpoint;
+  readonly fate: MessageFate;
+  /** Only messages of this kind count (world/message.ts), unless it is `any`. */
+  readonly type: string;
+  /** How many of those messages to let pass first. */
+  readonly skip: number;
+  /** How much longer a `reordered` message takes. */
+  readonly delayUs: number;
+  /** How a Byzantine sender changes an `altered` message; otherwise `none`. */
+  readonly lie: string;
+}
+
 /** Reloads the configuration with these members of the policy changed. */
 export interface ReloadDecision extends On {
   readonly kind: 'reload';
@@ -148,6 +167,7 @@ export type Fault =
   | CloneDecision
   | PartitionDecision
   | LinkDecision
+  | MessageDecision
   | ReloadDecision;
 
 /** An ACME client's action. `with` holds the arguments of `operation`. */

@@ -61,6 +61,8 @@ function verbText(decision: Decision): string {
     case 'operator':
     case 'kv':
       return `${decision.kind}: ${decision.operation}`;
+    case 'message':
+      return `message ${decision.fate}`;
     case 'pause':
       return decision.suspend ? 'suspend' : 'pause';
     case 'disk':
@@ -94,6 +96,8 @@ function detailsText(decision: Decision): string {
     }
     case 'link':
       return linkText(decision);
+    case 'message':
+      return messageText(decision);
     case 'join':
     case 'return':
       return '';
@@ -130,6 +134,16 @@ function linkText(decision: Extract<Decision, { kind: 'link' }>): string {
   const bad = rates.flatMap(([name, ppm]) => (ppm === 0 ? [] : [`${ppm} ppm ${name}`]));
   const what = [`${durationText(delayUs)} slow`, ...bad].join(', ');
   return `${endpointName(from)} → ${endpointName(to)}: ${what}, for ${durationText(forUs)}`;
+}
+
+function messageText(decision: Extract<Decision, { kind: 'message' }>): string {
+  const { from, to, type, skip, delayUs, lie } = decision;
+  return [
+    `${endpointName(from)} → ${endpointName(to)}${type === 'any' ? '' : ` ${type}`}`,
+    ...(skip === 0 ? [] : [`after ${skip} more`]),
+    ...(delayUs === 0 ? [] : [`${durationText(delayUs)} late`]),
+    ...(lie === 'none' ? [] : [lie]),
+  ].join(', ');
 }
 
 function nodesText(nodes: readonly number[]): string {

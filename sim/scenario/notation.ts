@@ -87,6 +87,11 @@ export const IDENTIFIERS: Notation = asIs((value) => {
   return expect(isGood, value as Json, what);
 });
 export const END: Notation = { read: readEnd, write: (value) => writeEnd(value as number) };
+/** Like END, but also accepts the operator, which is the client after the last. */
+export const MESSAGE_END: Notation = {
+  ...END,
+  read: (value, world) => readEnd(value, { ...world, clients: world.clients + 1 }),
+};
 export const ENDS: Notation = {
   read: (value, world) => {
     const isList = Array.isArray(value) && value.length > 0;

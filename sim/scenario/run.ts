@@ -33,6 +33,7 @@ export function outcomeOf(result: Result): PlanResult {
   return {
     promises: brokenPromises(result),
     events: result.events,
+    messageFaults: result.messageFaults,
     brokenAtUs: isCrash ? result.virtualUs : (result.violations[0]?.atUs ?? 0),
   };
 }

@@ -14,8 +14,9 @@ import { parse, TomlError } from 'smol-toml';
 import { unreachable } from '../../core/lib/assert.ts';
 import { isJsonObject } from '../../core/lib/json.ts';
 import { SECOND } from '../lib/clock.ts';
+import { isByzantine } from '../plan/members.ts';
 import { OPTION_NAMES, type Options, optionSpec, quiet, refuseOptions } from '../plan/options.ts';
-import { type Decision, happens, type Plan, sorted } from '../plan/plan.ts';
+import { type Decision, happens, type MessageDecision, type Plan, sorted } from '../plan/plan.ts';
 import { durationText } from '../plan/text.ts';
 import { type WorkloadName, workloadError } from '../plan/workload.ts';
 import type { ObservationKind } from '../world/observation.ts';
@@ -104,6 +105,7 @@ export function readScenario(text: string, file: string): Scenario {
     const failAt: Fail = (name, message) => fail(`${path}.${name}`, message);
     const decision = readDecision(table, options, failAt);
     if (foreign.includes(decision.kind)) failAt('do', `is not part of the ${workload} workload`);
+    if (decision.kind === 'message') checkMessage(decision, options, failAt);
     return happens(decision, options) ? decision : refuseLate(decision, options, failAt);
   });
   const golden = readGolden(top['golden'], fail);
@@ -171,6 +173,19 @@ function readOptions(value: unknown, fail: Fail): Options {
     if (refusal !== undefined) fail(`options.${name}`, `cannot be used: ${refusal}`);
   }
   return quiet(value as Partial<Options>);
+}
+
+function checkMessage(decision: MessageDecision, options: Options, fail: Fail): void {
+  const { from, fate, delayUs, lie } = decision;
+  if (delayUs > 0 && fate !== 'reordered') fail('delay', 'needs fate = "reordered"');
+  if (fate !== 'altered') {
+    if (lie !== 'none') fail('lie', 'needs fate = "altered"');
+    return;
+  }
+  if (lie === 'none') fail('lie', 'is missing; fate = "altered" needs it');
+  if (!isByzantine(from, options)) {
+    fail('from', 'must be one of the last options.liars nodes; nodes 0 and 1 are always honest');
+  }
 }
 
 function refuseLate({ atUs }: Decision, { safetySecs }: Options, fail: Fail): never {

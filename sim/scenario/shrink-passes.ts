@@ -53,14 +53,25 @@ function dropKinds(search: Search): void {
   }
 }
 
-/** Removes ever smaller chunks of decisions while the plan still fails. */
 function dropDecisions(search: Search): void {
-  let size = Math.ceil(search.plan.decisions.length / 2);
+  dropChunks(search, () => true);
+}
+
+/** Removes ever smaller chunks of the chosen decisions while the plan still fails. */
+export function dropChunks(
+  search: Search,
+  isChosen: (decision: Decision) => boolean,
+  maxEvents?: number,
+): void {
+  const count = (): number => search.plan.decisions.filter(isChosen).length;
+  let size = Math.ceil(count() / 2);
   while (size >= 1 && !search.isOver) {
-    let from = search.plan.decisions.length - size;
-    for (; from > -size && !search.isOver; from -= size) {
-      const [low, high] = [Math.max(0, from), from + size];
-      search.try(keeping(search.plan, (_, index) => index < low || index >= high));
+    for (let from = count() - size; from > -size && !search.isOver; from -= size) {
+      let index = -1;
+      const rest = keeping(search.plan, (decision) => {
+        return !isChosen(decision) || ++index < from || index >= from + size;
+      });
+      search.try(rest, maxEvents);
     }
     size = size === 1 ? 0 : Math.ceil(size / 2);
   }
@@ -145,6 +156,8 @@ function simplerOnes(decision: Decision): readonly Decision[] {
       return decision.bothWays ? [] : [{ ...decision, bothWays: true }];
     case 'pause':
       return decision.suspend ? [{ ...decision, suspend: false }] : [];
+    case 'message':
+      return [{ ...decision, atUs: decision.atUs - (decision.atUs % SECOND), skip: 0 }];
     case 'link':
     case 'clock':
     case 'disk':
@@ -208,7 +221,11 @@ function halved(count: number): number {
 }
 
 function changed({ options }: Plan): readonly OptionName[] {
-  return OPTION_NAMES.filter((name) => options[name] !== optionSpec(name).default);
+  return OPTION_NAMES.filter((name) => {
+    // The default of this rate is not 0, so a reset would add faults.
+    if (name === 'liesPpm' && options.liars > 0 && options.liesPpm === 0) return false;
+    return options[name] !== optionSpec(name).default;
+  });
 }
 
 function defaultsOf(names: readonly OptionName[]): Partial<Options> {
@@ -278,9 +295,9 @@ function wantsWithout(decision: OperatorDecision, gone: number, left: number): D
   return [{ ...decision, with: { ...decision.with, ...Object.fromEntries(lower) } }];
 }
 
-/** Removes an endpoint from a partition or link fault. Drops the fault if a side is empty. */
+/** Removes an endpoint from a network fault. Drops the fault if a side is empty. */
 function endsWithout(decision: Decision, gone: number): Decision[] {
-  if (decision.kind === 'link') {
+  if (decision.kind === 'link' || decision.kind === 'message') {
     const { from, to } = decision;
     if (from === gone || to === gone) return [];
     return [{ ...decision, from: belowEnd(from, gone), to: belowEnd(to, gone) }];

@@ -1,6 +1,8 @@
 // The state of a shrink: the smallest failing plan so far, and the test that a candidate must pass.
 
-import { happens, type Plan, sorted } from '../plan/plan.ts';
+import { isByzantine } from '../plan/members.ts';
+import type { Options } from '../plan/options.ts';
+import { clientEndpoint, type Decision, happens, type Plan, sorted } from '../plan/plan.ts';
 
 /** The outcome of running a plan. */
 export interface PlanResult {
@@ -9,6 +11,8 @@ export interface PlanResult {
   readonly events: number;
   /** The time of the first violation. */
   readonly brokenAtUs: number;
+  /** The faults of single messages that the plan's rates caused. */
+  readonly messageFaults?: readonly Decision[] | undefined;
 }
 
 /** Runs a plan, and may stop after `maxEvents`. */
@@ -23,16 +27,20 @@ export interface ShrinkOptions {
 
 /** A candidate may take slightly more events if it is simpler in other ways. */
 const TOLERANCE = 1.02;
+/** The share of the budget that is held back while the plan has rates of message faults. */
+const RESERVE = 0.4;
 
 export class Search {
   readonly promise: string;
   readonly #attempt: Attempt;
   readonly #options: ShrinkOptions;
   readonly #allowed: ReadonlySet<string>;
-  readonly #tried = new Set<string>();
+  /** The event limit that each candidate had. */
+  readonly #tried = new Map<string, number>();
   #plan: Plan;
   #outcome: PlanResult;
   #runs = 0;
+  #hasReserve = true;
 
   constructor(
     start: { readonly plan: Plan; readonly outcome: PlanResult; readonly promise: string },
@@ -60,17 +68,29 @@ export class Search {
   }
 
   get isOver(): boolean {
-    return this.#runs >= this.#options.maxRuns;
+    const isReserved = this.#hasReserve && (this.#outcome.messageFaults?.length ?? 0) > 0;
+    return this.#runs >= this.#options.maxRuns * (isReserved ? 1 - RESERVE : 1);
+  }
+
+  /** Makes the whole budget available. */
+  releaseReserve(): void {
+    this.#hasReserve = false;
+  }
+
+  /** Returns to a plan that was accepted earlier. */
+  restore(plan: Plan, outcome: PlanResult): void {
+    this.#plan = plan;
+    this.#outcome = outcome;
   }
 
   /** Runs a candidate, and accepts it if it fails the same way within the event limit. */
-  try(candidate: Plan): boolean {
+  try(candidate: Plan, maxEvents: number = Math.ceil(this.#outcome.events * TOLERANCE)): boolean {
     const plan = tidied(candidate);
     const text = JSON.stringify(plan);
-    if (this.isOver || this.#tried.has(text) || text === JSON.stringify(this.#plan)) return false;
-    this.#tried.add(text);
+    const isTried = (this.#tried.get(text) ?? 0) >= maxEvents;
+    if (this.isOver || isTried || text === JSON.stringify(this.#plan)) return false;
+    this.#tried.set(text, maxEvents);
     this.#runs++;
-    const maxEvents = Math.ceil(this.#outcome.events * TOLERANCE);
     const outcome = this.#attempt(plan, maxEvents);
     const { promises, events } = outcome;
     const isSame =
@@ -85,6 +105,16 @@ export class Search {
 
 /** Sorts the decisions and drops those that never run, which a scenario file would reject. */
 export function tidied(plan: Plan): Plan {
-  const decisions = plan.decisions.filter((decision) => happens(decision, plan.options));
+  const decisions = plan.decisions.filter((decision) => {
+    return happens(decision, plan.options) && isPossible(decision, plan.options);
+  });
   return { ...plan, decisions: sorted(decisions) };
+}
+
+/** False for the fault of a message whose client is gone, or whose sender is no longer Byzantine. */
+function isPossible(decision: Decision, options: Options): boolean {
+  if (decision.kind !== 'message') return true;
+  const { from, to, fate } = decision;
+  if (Math.max(from, to) > clientEndpoint(options.clients)) return false;
+  return fate !== 'altered' || isByzantine(from, options);
 }

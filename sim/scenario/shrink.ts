@@ -2,10 +2,13 @@
 // clients, time and options. This works because randomness is keyed: removing one thing shifts
 // nothing else. The result violates the same invariant, violates none that the original satisfied,
 // and each accepted candidate takes at most 2% more events than the one before. The passes are in
-// shrink-passes.ts.
+// shrink-passes.ts. Once they are done, shrink-messages.ts replaces rates of message faults with
+// the single messages that matter, which may add events, and the passes run again.
 
+import { counted } from '../../core/lib/time.ts';
 import type { Plan } from '../plan/plan.ts';
 import { type Scenario, writeScenario } from './scenario.ts';
+import { shrinkMessages } from './shrink-messages.ts';
 import { PASSES } from './shrink-passes.ts';
 import { type Attempt, Search, type ShrinkOptions, tidied } from './shrink-search.ts';
 
@@ -24,10 +27,10 @@ export function shrink(given: Plan, attempt: Attempt, options: ShrinkOptions): S
   const [promise] = outcome.promises;
   if (promise === undefined) return undefined;
   const search = new Search({ plan, outcome, promise }, attempt, options);
-  for (let before = -1; before !== sizeOf(search) && !search.isOver; ) {
-    before = sizeOf(search);
-    for (const pass of PASSES) pass(search);
-  }
+  repeatPasses(search);
+  search.releaseReserve();
+  shrinkMessages(search);
+  repeatPasses(search);
   return {
     plan: search.plan,
     promise,
@@ -48,11 +51,18 @@ export function shrunkScenario({ plan, promise }: Shrunk): string {
   return writeScenario(scenario);
 }
 
-/** `12345 events became 678 (5 %) in 90 runs`. */
+/** `12345 events became 678 (5%) in 90 runs: 2 nodes, 1 decision`. */
 export function shrunkText({ eventsBefore, eventsAfter, runs, plan }: Shrunk): string {
   const percent = Math.ceil((100 * eventsAfter) / eventsBefore);
-  const world = `${plan.options.nodes} nodes, ${plan.decisions.length} decisions`;
-  return `${eventsBefore} events became ${eventsAfter} (${percent} %) in ${runs} runs: ${world}`;
+  const size = `${counted(plan.options.nodes, 'node')}, ${counted(plan.decisions.length, 'decision')}`;
+  return `${eventsBefore} events became ${eventsAfter} (${percent}%) in ${counted(runs, 'run')}: ${size}`;
+}
+
+function repeatPasses(search: Search): void {
+  for (let before = -1; before !== sizeOf(search) && !search.isOver; ) {
+    before = sizeOf(search);
+    for (const pass of PASSES) pass(search);
+  }
 }
 
 /** A cheap fingerprint of the plan. The passes repeat until it stops changing. */

@@ -4,7 +4,9 @@
 
 import type { Json } from '../../core/lib/json.ts';
 import { SCHEMA } from '../../core/modules.ts';
-import type { Decision } from '../plan/plan.ts';
+import { type Decision, MESSAGE_FATES } from '../plan/plan.ts';
+import { LIE_NAMES } from '../world/byzantine.ts';
+import type { Content } from '../world/message.ts';
 import {
   CLIENT,
   COUNT,
@@ -12,6 +14,7 @@ import {
   END,
   ENDS,
   FACTOR,
+  MESSAGE_END,
   NODE,
   type Notation,
   oneOf,
@@ -50,6 +53,26 @@ const ON: Member = { called: 'node', notation: NODE };
 const AT: Member = { called: 'at', notation: DURATION };
 const OPERATION: Member = { called: 'operation', notation: WORD };
 const WITH: Member = { called: 'with', notation: TABLE, default: {} };
+
+const MESSAGE_TYPES: { readonly [K in Content['kind'] | 'any']: true } = {
+  any: true,
+  ask: true,
+  page: true,
+  redeem: true,
+  poll: true,
+  relay: true,
+  relayed: true,
+  introduce: true,
+  introduction: true,
+  misunderstood: true,
+  unreachable: true,
+  request: true,
+  command: true,
+  rotate: true,
+  hangup: true,
+  response: true,
+  reset: true,
+};
 
 /** Verb → decision member → its form in a file. Members are written in this order. */
 export const VERBS: Table = {
@@ -101,6 +124,15 @@ export const VERBS: Table = {
     duplicatePpm: { called: 'duplicatePpm', notation: PPM, default: 0 },
     corruptPpm: { called: 'corruptPpm', notation: PPM, default: 0 },
     forUs: FOR,
+  },
+  message: {
+    from: { called: 'from', notation: MESSAGE_END },
+    to: { called: 'to', notation: MESSAGE_END },
+    fate: { called: 'fate', notation: oneOf(MESSAGE_FATES) },
+    type: { called: 'type', notation: oneOf(Object.keys(MESSAGE_TYPES)), default: 'any' },
+    skip: { called: 'skip', notation: COUNT, default: 0 },
+    delayUs: { called: 'delay', notation: DURATION, default: 0 },
+    lie: { called: 'lie', notation: oneOf(['none', ...LIE_NAMES]), default: 'none' },
   },
   join: { node: ON },
   return: { node: ON },

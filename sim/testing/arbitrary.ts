@@ -131,6 +131,17 @@ export function decisions(nodes: number, clients: number): fc.Arbitrary<Decision
       duplicatePpm: PPM,
       corruptPpm: PPM,
     }),
+    fc.record({
+      ...of('message'),
+      atUs: TIME,
+      from: end,
+      to: end,
+      fate: fc.constantFrom('lost', 'duplicated', 'reordered', 'corrupted'),
+      type: fc.constantFrom('any', 'page', 'request'),
+      skip: fc.nat(3),
+      delayUs: fc.constant(0),
+      lie: fc.constant('none'),
+    }),
     fc.record({ ...of('reload'), ...base, policy: POLICY }),
     fc
       .record({ atUs: TIME, client, what: CLIENT_OPERATION })

@@ -170,7 +170,7 @@ export class DiagramBuilder {
         if (seen.phase === 'liveness') this.#endBands(seen.atUs);
         break;
       case 'fault':
-        if (!seen.isOver) this.#begin(seen.decision);
+        if (!seen.isOver) this.#begin(seen.decision, seen.atUs);
         break;
       default:
     }
@@ -217,12 +217,12 @@ export class DiagramBuilder {
     row.why[at] = this.#text(why);
   }
 
-  #begin(decision: Decision): void {
+  #begin(decision: Decision, atUs: number): void {
     const { what, details } = describeDecision(decision);
     const lanes =
       decision.kind === 'partition'
         ? [...decision.from, ...decision.to]
-        : decision.kind === 'link'
+        : decision.kind === 'link' || decision.kind === 'message'
           ? [decision.from, decision.to]
           : 'node' in decision
             ? [decision.node]
@@ -230,8 +230,8 @@ export class DiagramBuilder {
     this.#bands.push({
       kind: decision.kind,
       lanes: lanes.map((end) => this.#laneOfEndpoint(end)),
-      fromUs: decision.atUs,
-      toUs: endUs(decision),
+      fromUs: atUs,
+      toUs: Math.max(atUs, endUs(decision)),
       label: `${what} ${details}`,
     });
   }

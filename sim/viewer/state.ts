@@ -49,6 +49,7 @@ export const BAND_COLOURS: { readonly [kind: string]: string } = {
   clone: 'disk',
   partition: 'cut',
   link: 'link',
+  message: 'lost',
   reload: 'reload',
   client: 'request',
   operator: 'accent',

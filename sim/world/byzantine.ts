@@ -10,13 +10,24 @@ import type { Options } from '../plan/options.ts';
 import type { Endpoint } from '../plan/plan.ts';
 import { isLogAnswer, LOG_LIES } from './byzantine-log.ts';
 import { LIES, type Lie, type Members, type Tools } from './byzantine-messages.ts';
-import type { Content } from './message.ts';
+import type { Content, ContentOf } from './message.ts';
 
 const LIES_NOW = stream('liar.lies');
 const WHICH = stream('liar.which');
 const HOW = stream('liar.how');
 /** How many sent deltas a Byzantine node remembers. */
 const REMEMBERED = 20;
+
+/** Every name that a `message` decision can give as its `lie`. */
+export const LIE_NAMES: readonly string[] = [...LIES, ...LOG_LIES].map(({ name }) => name);
+
+type SyncContent = ContentOf<'ask' | 'page'>;
+
+export interface Altered {
+  readonly content: Content;
+  /** The name of the mutation. */
+  readonly lie: string;
+}
 
 export class ByzantineNodes {
   readonly #options: Options;
@@ -40,69 +51,72 @@ export class ByzantineNodes {
     return this.#areSilent && (isByzantine(from, this.#options) || isByzantine(to, this.#options));
   }
 
-  /** The content to send instead. `key` identifies the message on its link. */
-  bend(from: Endpoint, to: Endpoint, content: Content, key: number): Content {
-    if (!isByzantine(from, this.#options)) return content;
-    if (content.kind === 'poll' || (content.kind === 'page' && isLogAnswer(content.page))) {
-      return this.#bendVote(from, to, content, key);
-    }
-    if (content.kind !== 'ask' && content.kind !== 'page') return content;
-    const entity = from * this.#options.nodes + to;
-    if (!this.#draws.chance(this.#options.liesPpm, LIES_NOW, entity, key)) {
-      return this.#remember(from, content);
-    }
-    const draw = this.#draws.sequence(HOW, entity ^ key);
-    const lie = LIES[this.#draws.below(LIES.length, WHICH, entity, key)]!;
-    const tools = { draw, sent: this.#sent[from] ?? [], reader: to };
-    const bent = bentBy(lie, content, tools);
-    if (bent === undefined) return this.#remember(from, content);
-    this.#mark(`lie: ${lie.name}`, from);
-    return this.#remember(from, bent);
-  }
-
-  /** Mutates a Paxos message of the issuance log. */
-  #bendVote(
-    from: Endpoint,
-    to: Endpoint,
-    content: Extract<Content, { kind: 'poll' | 'page' }>,
+  /**
+   * What to send instead of `content`, if anything. `key` identifies the message on its link. The
+   * first `planned` lie that fits the message is used, or else a random one at the rate `liesPpm`.
+   */
+  alter(
+    { from, to }: { readonly from: Endpoint; readonly to: Endpoint },
+    content: Content,
     key: number,
-  ): Content {
+    planned: readonly string[],
+  ): Altered | undefined {
+    if (!isByzantine(from, this.#options)) return undefined;
+    if (content.kind !== 'ask' && content.kind !== 'page' && content.kind !== 'poll') {
+      return undefined;
+    }
+    const isPaxos =
+      content.kind === 'poll' || (content.kind === 'page' && isLogAnswer(content.page));
     const entity = from * this.#options.nodes + to;
-    if (!this.#draws.chance(this.#options.liesPpm, LIES_NOW, entity, key)) return content;
-    const tools = { draw: this.#draws.sequence(HOW, entity ^ key), sent: [], reader: to };
-    const lie = LOG_LIES[this.#draws.below(LOG_LIES.length, WHICH, entity, key)]!;
-    const isAnswer = content.kind === 'page';
-    const said = (isAnswer ? content.page : content.question) as Members;
-    const bent = (isAnswer ? lie.page : lie.ask)?.(said, tools);
-    if (bent === undefined) return content;
-    this.#mark(`lie: ${lie.name}`, from);
-    return isAnswer ? { ...content, page: bent } : { ...content, question: bent };
+    for (const lie of this.#candidates(isPaxos ? LOG_LIES : LIES, planned, entity, key)) {
+      const draw = this.#draws.sequence(HOW, entity ^ key);
+      const tools = { draw, sent: this.#sent[from] ?? [], reader: to };
+      const altered = alteredBy(lie, content, tools);
+      if (altered === undefined) continue;
+      this.#mark(`lie: ${lie.name}`, from);
+      if (!isPaxos) this.#remember(from, altered as SyncContent);
+      return { content: altered, lie: lie.name };
+    }
+    if (!isPaxos) this.#remember(from, content as SyncContent);
+    return undefined;
   }
 
-  #remember(from: Endpoint, content: Extract<Content, { kind: 'ask' | 'page' }>): Content {
+  #candidates(
+    table: readonly Lie[],
+    planned: readonly string[],
+    entity: number,
+    key: number,
+  ): readonly Lie[] {
+    const lies = table.filter(({ name }) => planned.includes(name));
+    if (!this.#draws.chance(this.#options.liesPpm, LIES_NOW, entity, key)) return lies;
+    return [...lies, table[this.#draws.below(table.length, WHICH, entity, key)]!];
+  }
+
+  #remember(from: Endpoint, content: SyncContent): void {
     const page = content.kind === 'page' ? content.page : content.push;
-    if (page !== null) {
-      const sent = (this.#sent[from] ??= []);
-      sent.push(page as Members);
-      if (sent.length > REMEMBERED) sent.shift();
-    }
-    return content;
+    if (page === null) return;
+    const sent = (this.#sent[from] ??= []);
+    sent.push(page as Members);
+    if (sent.length > REMEMBERED) sent.shift();
   }
 }
 
-function bentBy(
+/** Undefined if the lie does not fit the message. */
+function alteredBy(
   { page, ask }: Lie,
-  content: Extract<Content, { kind: 'ask' | 'page' }>,
+  content: SyncContent | ContentOf<'poll'>,
   tools: Tools,
-): Extract<Content, { kind: 'ask' | 'page' }> | undefined {
+): Content | undefined {
+  if (content.kind === 'poll') {
+    const question = ask?.(content.question as Members, tools);
+    return question && { ...content, question };
+  }
   if (content.kind === 'page') {
-    const bent = page?.(content.page as Members, tools);
-    return bent && { ...content, page: bent };
+    const altered = page?.(content.page as Members, tools);
+    return altered && { ...content, page: altered };
   }
-  if (content.push !== null && page !== undefined) {
-    const bent = page(content.push as Members, tools);
-    if (bent !== undefined) return { ...content, push: bent };
-  }
-  const bent = ask?.(content.ask as Members, tools);
-  return bent && { ...content, ask: bent };
+  const push = content.push === null ? undefined : page?.(content.push as Members, tools);
+  if (push !== undefined) return { ...content, push };
+  const altered = ask?.(content.ask as Members, tools);
+  return altered && { ...content, ask: altered };
 }

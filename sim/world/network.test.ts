@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import { Draws } from '../lib/prng.ts';
 import { Queue } from '../lib/queue.ts';
 import { type Options, quiet } from '../plan/options.ts';
-import type { LinkDecision, PartitionDecision } from '../plan/plan.ts';
+import type { LinkDecision, MessageDecision, PartitionDecision } from '../plan/plan.ts';
 import { ByzantineNodes } from './byzantine.ts';
 import type { Message } from './message.ts';
 import { Network } from './network.ts';
@@ -135,6 +135,30 @@ test('a bad link is bad in its direction and while it lasts', () => {
   assert.is(bench.send([1], 1, 0).length, 1);
   bench.network.worsen(bad, true);
   assert.is(bench.send([1]).length, 2);
+});
+
+function benchWith(fault: Partial<MessageDecision>): Bench {
+  const bench = new Bench({ delayUs: 10 });
+  const plain = { fate: 'lost', type: 'any', skip: 0, delayUs: 0, lie: 'none' } as const;
+  bench.network.plan({ kind: 'message', atUs: 150, from: 0, to: 1, ...plain, ...fault });
+  return bench;
+}
+
+test('a message decision affects only the first matching message after its time', () => {
+  const arrivals = (fault: Partial<MessageDecision>) => benchWith(fault).send([100, 200, 9000]);
+  assert.equal(arrivals({}), [100, 9000]);
+  assert.equal(arrivals({ skip: 1 }), [100, 200]);
+  assert.equal(arrivals({ type: 'page' }), [100, 200, 9000]);
+  assert.equal(arrivals({ from: 1, to: 0 }), [100, 200, 9000]);
+  assert.equal(arrivals({ fate: 'corrupted' }), [100, 9000]);
+  assert.equal(arrivals({ fate: 'duplicated' }), [100, 200, 200, 9000]);
+  assert.equal(arrivals({ fate: 'reordered', delayUs: 20_000 }), [100, 9000, 200]);
+});
+
+test('healing cancels a message decision that is still waiting', () => {
+  const bench = benchWith({});
+  bench.network.heal();
+  assert.equal(bench.send([200]), [200]);
 });
 
 test('a healed network loses nothing', () => {

@@ -2,15 +2,21 @@
 // delay, loss, duplication, corruption and partitions. A corrupted message is dropped, because the
 // receiver would detect it (TLS, sealed envelopes).
 // Invariant: a message's fate is keyed by its link and send time, so removing another message from
-// a run does not affect it.
+// a run does not affect it. A `message` decision sets the fate of one message explicitly.
 
 import { type Draws, stream } from '../lib/prng.ts';
 import type { Queue } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
-import type { LinkDecision, PartitionDecision } from '../plan/plan.ts';
+import type {
+  LinkDecision,
+  MessageDecision,
+  MessageFate,
+  PartitionDecision,
+} from '../plan/plan.ts';
 import { CLIENTS, type Endpoint } from '../plan/plan.ts';
 import type { ByzantineNodes } from './byzantine.ts';
 import type { Content, Message } from './message.ts';
+import { DrawnFaults, PendingFaults } from './message-faults.ts';
 import type { Observation } from './observation.ts';
 
 /** What the network needs from the simulation. */
@@ -31,9 +37,20 @@ interface Link {
   cuts: number;
   /** Active link faults; the last one applies. */
   readonly faults: LinkDecision[];
+  readonly pending: PendingFaults;
   lastArrivalUs: number;
   lastSentUs: number;
-  ties: number;
+  /** The kinds of the messages that were sent at `lastSentUs`. */
+  ties: string[];
+}
+
+/** A message that is being sent. */
+interface Sending {
+  readonly link: Link;
+  /** The index of its random draws. */
+  readonly key: number;
+  /** The decisions that match it. */
+  readonly due: readonly MessageDecision[];
 }
 
 const LOSS = stream('network.loss');
@@ -49,6 +66,7 @@ export class Network {
   onTravel: ((message: Message, arrivalUs: number) => void) | undefined;
   readonly #host: NetworkHost;
   readonly #links = new Map<number, Link>();
+  readonly #drawn = new DrawnFaults();
   #messages = 0;
   #isHealed = false;
 
@@ -56,27 +74,39 @@ export class Network {
     this.#host = host;
   }
 
+  /** The faults that rates have caused, as decisions. Undefined if there were too many. */
+  get drawnFaults(): readonly MessageDecision[] | undefined {
+    return this.#drawn.decisions;
+  }
+
   send(from: Endpoint, to: Endpoint, content: Content): void {
-    const { queue, draws, options, liars } = this.#host;
+    const { queue, options, liars } = this.#host;
     const link = this.#link(from, to);
-    const key = this.#keyOf(link, queue.nowUs);
-    const said = liars.bend(from, to, content, key);
-    const message: Message = { id: ++this.#messages, from, to, content: said };
+    const key = this.#keyOf(link, content, queue.nowUs);
+    const sending = { link, key, due: link.pending.due(content.kind, queue.nowUs) };
+    const message = { id: ++this.#messages, from, to, content: this.#altered(sending, content) };
+    for (const decision of sending.due) {
+      if (decision.fate !== 'altered') this.#apply(link, decision);
+    }
     this.#host.observe({ kind: 'sent', atUs: queue.nowUs, message });
     const rates = this.#isHealed ? NO_FAULTS : (link.faults.at(-1) ?? options);
-    const isLost = draws.chance(rates.lossPpm, LOSS, link.entity, key);
     const isShutOut = liars.isShutOut(from, to);
-    if (link.cuts > 0 || isLost || isShutOut) {
+    if (isShutOut || link.cuts > 0 || this.#suffers(sending, 'lost', rates.lossPpm, LOSS)) {
       this.#drop(message, isShutOut ? 'shut out' : link.cuts > 0 ? 'cut' : 'lost');
       return;
     }
-    const delayUs = link.faults.at(-1)?.delayUs ?? options.delayUs;
-    const isDamaged = draws.chance(rates.corruptPpm, DAMAGE, link.entity, key);
-    this.#travel(link, message, isDamaged, this.#delay(delayUs, DELAY, link, key), key);
-    if (!draws.chance(rates.duplicatePpm, DUPLICATE, link.entity, key)) return;
+    const meanUs = link.faults.at(-1)?.delayUs ?? options.delayUs;
+    const isDamaged = this.#suffers(sending, 'corrupted', rates.corruptPpm, DAMAGE);
+    this.#travel(link, message, isDamaged, this.#arrivalUs(sending, meanUs));
+    if (!this.#suffers(sending, 'duplicated', rates.duplicatePpm, DUPLICATE)) return;
     // The duplicate arrives much later than usual, so that it meets a different state.
-    const lateUs = this.#delay(delayUs * 20, SECOND_DELAY, link, key);
-    this.#travel(link, message, false, lateUs, undefined);
+    const lateUs = this.#delay(meanUs * 20, SECOND_DELAY, link, key);
+    this.#travel(link, message, false, queue.nowUs + lateUs);
+  }
+
+  /** Makes a decision wait for its message. */
+  plan(decision: MessageDecision): void {
+    this.#link(decision.from, decision.to).pending.add(decision);
   }
 
   /** Starts or ends a partition. */
@@ -103,34 +133,64 @@ export class Network {
     for (const link of this.#links.values()) {
       link.cuts = 0;
       link.faults.length = 0;
+      link.pending.clear();
     }
   }
 
-  /** Schedules delivery. Without a `key`, the message may always overtake others. */
-  #travel(
-    link: Link,
-    message: Message,
-    isDamaged: boolean,
-    delayUs: number,
-    key: number | undefined,
-  ): void {
-    const { queue, draws, options } = this.#host;
-    let arrivalUs = queue.nowUs + delayUs;
-    const isFree = key === undefined || this.#mayOvertake(draws, options, link, key);
-    if (!isFree) {
-      if (arrivalUs < link.lastArrivalUs) arrivalUs = link.lastArrivalUs;
-      link.lastArrivalUs = arrivalUs;
+  /** What a Byzantine sender sends. An `altered` decision waits until its lie fits a message. */
+  #altered(sending: Sending, content: Content): Content {
+    const { liars, options } = this.#host;
+    if (options.liars === 0) return content;
+    const { link, key, due } = sending;
+    const planned = due.filter(({ fate }) => fate === 'altered');
+    const lies = planned.map(({ lie }) => lie);
+    const altered = liars.alter(link, content, key, lies);
+    if (altered === undefined) return content;
+    const decision = planned.find(({ lie }) => lie === altered.lie);
+    if (decision !== undefined) this.#apply(link, decision);
+    else if (!this.#isHealed) this.#noteDrawn(link, 'altered', altered.lie);
+    return altered.content;
+  }
+
+  #apply(link: Link, decision: MessageDecision): void {
+    link.pending.remove(decision);
+    this.#host.observe({ kind: 'fault', atUs: this.#host.queue.nowUs, decision, isOver: false });
+  }
+
+  /** Whether a decision or the rate gives the message this fate. */
+  #suffers({ link, key, due }: Sending, fate: MessageFate, ppm: number, of: number): boolean {
+    if (due.some((decision) => decision.fate === fate)) return true;
+    const isDrawn = this.#host.draws.chance(ppm, of, link.entity, key);
+    if (isDrawn) this.#noteDrawn(link, fate, 'none');
+    return isDrawn;
+  }
+
+  /** Records the decision that would give the link's latest message this fate. */
+  #noteDrawn({ from, to, ties, lastSentUs: atUs }: Link, fate: MessageFate, lie: string): void {
+    const type = ties.at(-1)!;
+    const skip = ties.filter((other) => other === type).length - 1;
+    this.#drawn.add({ kind: 'message', atUs, from, to, fate, type, skip, delayUs: 0, lie });
+  }
+
+  /** A reordered message leaves the link's queue, so it can overtake others or be overtaken. */
+  #arrivalUs(sending: Sending, meanUs: number): number {
+    const { queue, options } = this.#host;
+    const { link, key, due } = sending;
+    const arrivalUs = queue.nowUs + this.#delay(meanUs, DELAY, link, key);
+    if (this.#suffers(sending, 'reordered', this.#isHealed ? 0 : options.reorderPpm, OVERTAKE)) {
+      return due.reduce((us, { delayUs }) => us + delayUs, arrivalUs);
     }
+    link.lastArrivalUs = Math.max(link.lastArrivalUs, arrivalUs);
+    return link.lastArrivalUs;
+  }
+
+  #travel(link: Link, message: Message, isDamaged: boolean, arrivalUs: number): void {
     this.onTravel?.(message, arrivalUs);
-    queue.add(arrivalUs, () => {
+    this.#host.queue.add(arrivalUs, () => {
       if (isDamaged) this.#drop(message, 'damaged');
       else if (link.cuts > 0) this.#drop(message, 'cut');
       else this.#arrive(message);
     });
-  }
-
-  #mayOvertake(draws: Draws, options: Options, link: Link, key: number): boolean {
-    return !this.#isHealed && draws.chance(options.reorderPpm, OVERTAKE, link.entity, key);
   }
 
   #arrive(message: Message): void {
@@ -158,9 +218,10 @@ export class Network {
         entity,
         cuts: 0,
         faults: [],
+        pending: new PendingFaults(),
         lastArrivalUs: 0,
         lastSentUs: -1,
-        ties: 0,
+        ties: [],
       };
       this.#links.set(entity, link);
     }
@@ -168,10 +229,11 @@ export class Network {
   }
 
   /** Identifies a message on a link by its send time, with a counter to break ties. */
-  #keyOf(link: Link, nowUs: number): number {
-    link.ties = nowUs === link.lastSentUs ? link.ties + 1 : 0;
+  #keyOf(link: Link, { kind }: Content, nowUs: number): number {
+    if (nowUs === link.lastSentUs) link.ties.push(kind);
+    else link.ties = [kind];
     link.lastSentUs = nowUs;
-    return momentKey(nowUs) ^ Math.imul(link.ties, 0x9e3779b1);
+    return momentKey(nowUs) ^ Math.imul(link.ties.length - 1, 0x9e3779b1);
   }
 }
 
