@@ -7,6 +7,7 @@ import type {
   CrashDecision,
   Decision,
   Fault,
+  MessageDecision,
   ReloadDecision,
   RestoreDecision,
 } from './plan/plan.ts';
@@ -32,6 +33,10 @@ export class Faults {
 
   /** Schedules a fault and, for a restore, the backup that precedes it. */
   schedule(decision: Fault): void {
+    if (decision.kind === 'message') {
+      this.#world.network.plan(decision);
+      return;
+    }
     if (decision.kind === 'restore') {
       this.#world.schedule(decision.backupUs, () => {
         this.#backups.set(decision, this.#world.nodes[decision.node]!.disk.image());
@@ -69,7 +74,7 @@ export class Faults {
     machine.id = own;
   }
 
-  #begin(decision: Fault): void {
+  #begin(decision: Exclude<Fault, MessageDecision>): void {
     if (this.#world.phase !== 'safety') return;
     const { nowUs } = this.#world;
     this.#world.observe({ kind: 'fault', atUs: nowUs, decision, isOver: false });
@@ -92,7 +97,7 @@ export class Faults {
 
   #beginAt(
     machine: Machine,
-    decision: Exclude<Fault, { kind: 'crash' | 'partition' | 'link' }>,
+    decision: Exclude<Fault, { kind: 'crash' | 'partition' | 'link' | 'message' }>,
   ): void {
     const { nowUs } = this.#world;
     switch (decision.kind) {

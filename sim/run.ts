@@ -48,6 +48,7 @@ const FAULTS: ReadonlySet<Decision['kind']> = new Set<Fault['kind']>([
   'clone',
   'partition',
   'link',
+  'message',
   'reload',
   'join',
   'return',
@@ -217,6 +218,7 @@ function resultOf(world: Simulation, recorder: Recorder): Result {
       new Map(recorder.checkers.flatMap((checker) => [...(checker.figures?.() ?? [])])),
     ),
     virtualUs: world.nowUs,
+    messageFaults: world.network.drawnFaults,
     ...(world.failure !== undefined && { failure: failureText(world.failure) }),
   };
 }

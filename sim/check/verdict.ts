@@ -1,6 +1,7 @@
 // The result of a run: its verdict, violations and counters.
 // Plain data only; sim/run.ts produces it.
 
+import type { MessageDecision } from '../plan/plan.ts';
 import type { Violation } from './checker.ts';
 
 export const VERDICTS = ['pass', 'crash', 'safety', 'liveness'] as const;
@@ -29,6 +30,8 @@ export interface Result {
   /** The minimum of each checker measurement, sorted by name. */
   readonly figures: { readonly [name: string]: number };
   readonly virtualUs: number;
+  /** The faults that rates such as `lossPpm` caused, unless there were thousands. */
+  readonly messageFaults?: readonly MessageDecision[] | undefined;
   /** The message and stack, if the core threw. */
   readonly failure?: string;
 }
