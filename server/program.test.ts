@@ -65,8 +65,10 @@ test('akamu sim is the simulator, with its options and exit codes', () => {
   assert.is(own.stdout, spawnSync(process.execPath, [SIMULATOR, ...args]).stdout.toString());
   const wrong = akamu('sim', '--sed', '42');
   assert.equal([wrong.status, wrong.stdout], [1, '']);
-  assert.match(wrong.stderr, /^Usage: akamu sim \[OPTIONS\]\n/);
-  assert.match(wrong.stderr, /\n\nakamu sim: unknown option --sed\n$/);
+  assert.is(
+    wrong.stderr,
+    'akamu sim: unknown option --sed\nRun `akamu sim --help` for the options.\n',
+  );
 });
 
 test('the help of the simulator fits into 80 columns', () => {

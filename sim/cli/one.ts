@@ -1,70 +1,107 @@
-// Runs one seed and prints the result. The first line gives the seed and every option; the last
-// lines give the counts, the time, the trace hash and the verdict.
+// Runs one seed and prints its story, followed by a report if it failed. The last two lines are
+// always the trace hash and the verdict. `--verbose` adds every option, count and coverage mark.
 
-import type { Violation } from '../check/checker.ts';
 import { EXIT_CODES, type Result } from '../check/verdict.ts';
 import { SECOND } from '../lib/clock.ts';
 import { optionsText } from '../plan/options.ts';
 import type { Plan } from '../plan/plan.ts';
 import { describeDecision } from '../plan/text.ts';
 import { defaultPlan } from '../registry.ts';
+import { failureLines, RecentEvents } from '../report/failure-report.ts';
+import { bulletRow, row } from '../report/layout.ts';
+import { Story } from '../report/story.ts';
 import { run, type Setup } from '../run.ts';
 import { checkDeterminism } from '../trace/compare.ts';
 import { DiagramBuilder } from '../trace/diagram.ts';
+import { failuresOf } from '../trace/failure.ts';
 import { lineOf, TRACE_LEGEND, timeText } from '../trace/line.ts';
 import type { TraceSink } from '../trace/recorder.ts';
+import { debugLines, replayLines } from './command-lines.ts';
 import { writePage } from './page.ts';
 import { setupOf } from './registry.ts';
+import { revisionText } from './revision.ts';
 import type { Command, Session } from './session.ts';
 
 /** Exit code when two runs of one plan differ. */
 export const NOT_DETERMINISTIC = 5;
+/** The lines of a standard terminal. */
+const SCREEN_LINES = 24;
+
+/** Runs a plan. `notes` are lines to print just before the trace hash. */
+export type Execute = (setup: Setup) => {
+  readonly result: Result;
+  readonly notes?: readonly string[];
+};
 
 export const runOne: Command = (session) => {
   const { values, flags, overrides, workload } = session.arguments;
   const plan = defaultPlan(Number(values.seed ?? 1), overrides, workload);
-  session.print(`seed=${plan.seed} ${optionsText(plan.options)}`);
-  if (flags.has('plan')) {
-    for (const decision of plan.decisions) {
-      const { who, what, details } = describeDecision(decision);
-      session.print(`${timeText(decision.atUs)} ${who.padEnd(4)} ${what} ${details}`);
-    }
-    return 0;
+  printOptions(session, plan);
+  if (!flags.has('plan')) return runAndReport(session, plan);
+  for (const decision of plan.decisions) {
+    const { who, what, details } = describeDecision(decision);
+    session.print(`${timeText(decision.atUs)} ${who.padEnd(4)} ${what} ${details}`);
   }
-  return tell(session, plan);
+  return 0;
 };
 
-/** Runs a plan with one call of `execute`, prints the result and returns the exit code. */
-export function tell(
+/** Prints every option on one line, in the modes whose output is long anyway. */
+export function printOptions(session: Session, plan: Plan, prefix = ''): void {
+  const { flags } = session.arguments;
+  if (!flags.has('verbose') && !flags.has('trace') && !flags.has('plan')) return;
+  session.print(`${prefix}seed=${plan.seed} ${optionsText(plan.options)}`);
+}
+
+export function headline({ seed }: Plan): readonly string[] {
+  return row('Akamu', `simulation of seed ${seed}, ${revisionText()}`);
+}
+
+/** Runs a plan, prints the result and returns the exit code. Reruns use `execute` as well. */
+export function runAndReport(
   session: Session,
   plan: Plan,
-  execute: (cast: Setup) => Result = (cast) => run(plan, cast),
+  execute: Execute = (setup) => ({ result: run(plan, setup) }),
 ): number {
   const { values, flags } = session.arguments;
-  const startMs = performance.now();
-  if (flags.has('trace')) for (const line of TRACE_LEGEND) session.print(line);
-  const maxEvents = values['max-events'];
+  const maxEvents = Number(values['max-events'] ?? Number.POSITIVE_INFINITY);
+  const setup = { ...setupOf(plan), maxEvents };
+  const [story, recent] = [new Story(plan), new RecentEvents()];
   const diagram = values.html === undefined ? undefined : new DiagramBuilder(plan);
-  const sinks: TraceSink[] = diagram === undefined ? [] : [diagram.sink];
-  if (flags.has('trace')) sinks.push((seen, index) => session.print(lineOf(seen, index)));
-  const result = execute({
-    ...setupOf(plan),
-    ...(sinks.length > 0 && {
-      traceSink: (seen, index, hash) => {
-        for (const sink of sinks) sink(seen, index, hash);
-      },
-    }),
-    ...(maxEvents !== undefined && { maxEvents: Number(maxEvents) }),
-  });
-  const hostMs = performance.now() - startMs;
-  if (diagram !== undefined) writePage(values.html!, diagram.finish(result));
-  const divergence = flags.has('check') ? check(plan, result, maxEvents === undefined) : undefined;
-  printResult(session, result, hostMs);
-  if (divergence !== undefined) {
-    for (const line of divergence) session.print(line);
-    return NOT_DETERMINISTIC;
+  const sinks = [story.sink, recent.sink, ...(diagram === undefined ? [] : [diagram.sink])];
+  if (flags.has('trace')) {
+    for (const line of TRACE_LEGEND) session.print(line);
+    sinks.push((seen, index) => session.print(lineOf(seen, index)));
   }
-  return EXIT_CODES[result.verdict];
+  const startMs = performance.now();
+  const { result, notes = [] } = execute({ ...setup, traceSink: together(sinks) });
+  const hostMs = performance.now() - startMs;
+  const rerun: Rerun = (traceSink, limit = maxEvents) => {
+    execute({ ...setup, traceSink, maxEvents: limit });
+  };
+  if (diagram !== undefined) saveDiagram(values.html!, plan, result, diagram, rerun);
+  const isWhole = values['max-events'] === undefined;
+  const divergence = flags.has('check') ? check(plan, result, isWhole) : undefined;
+
+  const checkers = checkerNames(plan, setup);
+  const [head, replay] = [headline(plan), replayLines(session)];
+  const closing = [
+    ...(diagram === undefined ? [] : row('Diagram', `saved to ${values.html}`)),
+    ...(flags.has('check') ? determinismLines(divergence) : []),
+    ...notes,
+    `trace hash ${result.traceHash}`,
+    `verdict ${result.verdict}`,
+  ];
+  const ending = { result, checkers: checkers.length, isCutShort: result.events > maxEvents };
+  const lines = [
+    ...(flags.has('verbose') ? detailLines(result, checkers, hostMs) : []),
+    ...head,
+    ...story.lines(ending, SCREEN_LINES - head.length - replay.length - closing.length),
+    ...replay,
+    ...reportLines(session, result, recent, rerun),
+    ...closing,
+  ];
+  for (const line of lines) session.print(line);
+  return divergence === undefined ? EXIT_CODES[result.verdict] : NOT_DETERMINISTIC;
 }
 
 /**
@@ -83,29 +120,87 @@ export function check(plan: Plan, result: Result, isWhole = true): readonly stri
   return [`the trace hashes were ${result.traceHash}, ${second}, and twice ${again.hash}`];
 }
 
-function printResult(session: Session, result: Result, hostMs: number): void {
-  if (result.failure !== undefined) session.print(result.failure);
-  for (const violation of result.violations) printViolation(session, violation);
-  session.print(`counts ${pairs(result.counts)}`);
-  session.print(`marks ${pairs(result.marks)}`);
-  if (Object.keys(result.figures).length > 0) session.print(`figures ${pairs(result.figures)}`);
+type Rerun = (sink: TraceSink, maxEvents?: number) => void;
+
+function together(sinks: readonly TraceSink[]): TraceSink {
+  return (seen, index, hash) => {
+    for (const sink of sinks) sink(seen, index, hash);
+  };
+}
+
+/** A diagram cannot hold all of a long run, so a late failure needs a second run to draw it. */
+function saveDiagram(
+  file: string,
+  plan: Plan,
+  result: Result,
+  first: DiagramBuilder,
+  rerun: Rerun,
+): void {
+  const event = failuresOf(result)[0]?.event;
+  const builder =
+    event === undefined || first.covers(event) ? first : new DiagramBuilder(plan, event);
+  if (builder !== first) rerun(builder.sink);
+  writePage(file, builder.finish(result));
+}
+
+function reportLines(
+  session: Session,
+  result: Result,
+  recent: RecentEvents,
+  rerun: Rerun,
+): readonly string[] {
+  const failures = failuresOf(result);
+  if (failures.length === 0) return [];
+  const isVerbose = session.arguments.flags.has('verbose');
+  const wanted = (isVerbose ? failures : failures.slice(0, 1)).map(({ event }) => event);
+  const lines = new Map(wanted.map((event) => [event, recent.line(event)]));
+  const missing = wanted.filter((event) => lines.get(event) === undefined);
+  if (missing.length > 0) {
+    const collect: TraceSink = (seen, index) => {
+      if (lines.has(index + 1)) lines.set(index + 1, lineOf(seen, index));
+    };
+    rerun(collect, Math.max(...missing));
+  }
+  return [
+    ...failureLines(failures, (event) => lines.get(event) ?? String(event), isVerbose),
+    ...debugLines(session, failures[0]!.event, result.events),
+  ];
+}
+
+/** The checkers that apply to this plan. `situations` only counts coverage marks. */
+function checkerNames({ options }: Plan, { checkers }: Setup): readonly string[] {
+  return checkers
+    .map((make) => make())
+    .filter(
+      ({ name, believesPeers }) => name !== 'situations' && !(believesPeers && options.liars > 0),
+    )
+    .map(({ name }) => name);
+}
+
+function determinismLines(divergence: readonly string[] | undefined): readonly string[] {
+  if (divergence === undefined) return row('Rerun', 'identical, so the run is deterministic');
+  return [
+    ...row('Rerun', 'differs, so the run is not deterministic'),
+    ...bulletRow('', divergence),
+  ];
+}
+
+function detailLines(
+  result: Result,
+  checkers: readonly string[],
+  hostMs: number,
+): readonly string[] {
   const virtualSecs = Math.round(result.virtualUs / SECOND);
   const perSecond = Math.round((result.events / hostMs) * 1000);
   const faster = Math.round(result.virtualUs / 1000 / hostMs);
-  session.print(
+  return [
+    `checkers ${checkers.join(' ')}`,
+    `counts ${pairs(result.counts)}`,
+    `marks ${pairs(result.marks)}`,
+    ...(Object.keys(result.figures).length > 0 ? [`figures ${pairs(result.figures)}`] : []),
     `virtual time ${virtualSecs} s, ${result.events} events ` +
       `(${Math.round(hostMs)} ms: ${perSecond} events/s, ${faster} times real time)`,
-  );
-  session.print(`trace hash ${result.traceHash}`);
-  session.print(`verdict ${result.verdict}`);
-}
-
-export function printViolation(session: Session, violation: Violation): void {
-  const nodes = violation.nodes.map((node) => `n${node}`).join(', ');
-  const where = nodes === '' ? '' : ` at ${nodes}`;
-  session.print(`broken: ${violation.promise}${where}, ${timeText(violation.atUs)}`);
-  session.print(`  found by ${violation.checker}`);
-  for (const line of violation.explanation) session.print(`  ${line}`);
+  ];
 }
 
 function pairs(counts: { readonly [name: string]: number }): string {

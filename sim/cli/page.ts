@@ -2,15 +2,16 @@
 // a page opened from disk cannot import modules. Their top-level names must therefore be unique
 // across modules.
 
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import type { Diagram } from '../trace/diagram.ts';
 import { renderPage } from '../trace/html.ts';
+import { writeOutput } from './output-file.ts';
 
 /** The viewer's modules, in dependency order. */
 const MODULES = ['viewport', 'state', 'shapes', 'draw', 'overview', 'find', 'panel', 'main'];
 
 export function writePage(file: string, diagram: Diagram): void {
-  writeFileSync(file, renderPage(diagram, viewerScript()));
+  writeOutput('--html', file, renderPage(diagram, viewerScript()));
 }
 
 /** The viewer as one script without imports. */

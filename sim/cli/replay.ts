@@ -4,10 +4,10 @@
 
 import { FileError, readTextFile } from '../../io/files/operator-file.ts';
 import { USAGE_CODE } from '../check/verdict.ts';
-import { optionsText } from '../plan/options.ts';
+import { row } from '../report/layout.ts';
 import { judge } from '../scenario/run.ts';
 import { readScenario, type Scenario, ScenarioError } from '../scenario/scenario.ts';
-import { tell } from './one.ts';
+import { NOT_DETERMINISTIC, printOptions, runAndReport } from './one.ts';
 import type { Command, Session } from './session.ts';
 import { shrinkPlan } from './shrink.ts';
 
@@ -16,16 +16,18 @@ export const replay: Command = (session) => {
   const scenario = read(session, file);
   if (scenario === undefined) return USAGE_CODE;
   const { plan } = scenario;
-  session.print(`scenario=${file} seed=${plan.seed} ${optionsText(plan.options)}`);
+  printOptions(session, plan, `scenario=${file} `);
   if (session.arguments.flags.has('shrink')) return shrinkPlan(session, plan);
-  let complaint: string | undefined;
-  const code = tell(session, plan, (cast) => {
-    const judged = judge(scenario, cast);
-    complaint = judged.complaint;
-    return judged.result;
+  let isAsExpected: boolean | undefined;
+  const code = runAndReport(session, plan, (setup) => {
+    const { result, complaint } = judge(scenario, setup);
+    // Only the first run counts: a rerun for a report may stop early.
+    isAsExpected ??= complaint === undefined;
+    const outcome = complaint === undefined ? 'as expected' : `not as expected: ${complaint}`;
+    return { result, notes: row('Scenario', outcome) };
   });
-  session.print(complaint === undefined ? 'as expected' : `not as expected: ${complaint}`);
-  return complaint === undefined ? 0 : code || EXIT_UNEXPECTED;
+  if (code === NOT_DETERMINISTIC) return code;
+  return isAsExpected ? 0 : code || EXIT_UNEXPECTED;
 };
 
 /** The run passed, but the scenario expected a violation or a different trace. */

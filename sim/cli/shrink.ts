@@ -1,15 +1,17 @@
 // `--shrink`: reduces a failing run to a scenario file of explicit decisions that reproduces the
 // same violation.
 
-import { writeFileSync } from 'node:fs';
 import { EXIT_CODES } from '../check/verdict.ts';
-import { optionsText } from '../plan/options.ts';
 import type { Plan } from '../plan/plan.ts';
 import { defaultPlan } from '../registry.ts';
+import { commandRow, row } from '../report/layout.ts';
 import { run } from '../run.ts';
 import { outcomeOf } from '../scenario/run.ts';
 import { shrink, shrunkScenario, shrunkText } from '../scenario/shrink.ts';
 import type { Attempt } from '../scenario/shrink-search.ts';
+import { replayFile } from './command-lines.ts';
+import { headline, printOptions } from './one.ts';
+import { writeOutput } from './output-file.ts';
 import { setupOf } from './registry.ts';
 import type { Command, Session } from './session.ts';
 
@@ -18,12 +20,16 @@ const MAX_RUNS = 600;
 export const shrinkSeed: Command = (session) => {
   const { values, overrides, workload } = session.arguments;
   const plan = defaultPlan(Number(values.seed ?? 1), overrides, workload);
-  session.print(`seed=${plan.seed} ${optionsText(plan.options)}`);
+  printOptions(session, plan);
   return shrinkPlan(session, plan);
 };
 
 /** Writes the shrunk scenario to `--out` or prints it. Returns the exit code of its verdict. */
 export function shrinkPlan(session: Session, plan: Plan): number {
+  const print = (lines: readonly string[]): void => {
+    for (const line of lines) session.print(line);
+  };
+  print(headline(plan));
   const attempt: Attempt = (candidate, maxEvents) => {
     return outcomeOf(run(candidate, { ...setupOf(plan), maxEvents }));
   };
@@ -33,15 +39,27 @@ export function shrinkPlan(session: Session, plan: Plan): number {
   });
   session.progress('');
   if (shrunk === undefined) {
-    session.print('nothing broke, so there is nothing to shrink');
+    print(row('Shrunk', 'nothing: the run passes'));
     return 0;
   }
   const text = shrunkScenario(shrunk);
   const { out } = session.arguments.values;
   if (out === undefined) session.print(`\n${text}`);
-  else writeFileSync(out, text);
-  session.print(shrunkText(shrunk));
-  session.print(`broken: ${shrunk.promise}`);
-  if (out !== undefined) session.print(`${session.called} --replay ${out}   # fill in its why`);
+  print([...row('Violated', shrunk.promise), ...row('Shrunk', shrunkText(shrunk))]);
+  if (out !== undefined) {
+    save(session, out, text);
+    print(row('Scenario', `saved to ${out}; describe the bug in its "why"`));
+    print(commandRow('Replay', replayFile(session.called, out)));
+  }
   return EXIT_CODES[run(shrunk.plan, setupOf(plan)).verdict];
+}
+
+/** Shrinking is slow, so a scenario that cannot be saved is printed instead of being lost. */
+function save(session: Session, file: string, text: string): void {
+  try {
+    writeOutput('--out', file, text);
+  } catch (error) {
+    session.print(`\n${text}`);
+    throw error;
+  }
 }

@@ -1,11 +1,14 @@
 // The simulator as a command: `npm run sim --` in a checkout, or `akamu sim` when installed. A run
 // sees nothing of the host but the arguments. The host's clock only measures its speed.
 
+import { printable, wrap } from '../../io/printable.ts';
 import type { Simulator } from '../../server/cli/command.ts';
+import { WIDTH } from '../../server/cli/layout.ts';
 import { USAGE_CODE } from '../check/verdict.ts';
 import { type Arguments, OPTIONS, readArguments, usageText } from './arguments.ts';
 import { commandFor } from './commands.ts';
 import { printLine } from './output.ts';
+import { UsageError } from './output-file.ts';
 
 const CRASH_CODE = 2;
 
@@ -16,13 +19,16 @@ export function simulator(called: string): Simulator {
 
 async function simulate(args: readonly string[], called: string): Promise<number> {
   const parsed = readArguments(args);
-  if (typeof parsed === 'string') {
-    process.stderr.write(`${usageText(called)}\n\n${called}: ${parsed}\n`);
-    return USAGE_CODE;
-  }
+  if (typeof parsed === 'string') return usageError(called, parsed);
   if (!parsed.flags.has('help')) return start(parsed, called);
   printLine(usageText(called));
   return 0;
+}
+
+function usageError(called: string, cause: string): number {
+  const lines = wrap(`${called.replace(/ --$/, '')}: ${printable(cause)}`, WIDTH);
+  process.stderr.write(`${lines.join('\n')}\nRun \`${called} --help\` for the options.\n`);
+  return USAGE_CODE;
 }
 
 /** Catches errors, so that a crash does not exit with the code for a usage error. */
@@ -38,6 +44,7 @@ async function start(parsed: Arguments, called: string): Promise<number> {
       },
     });
   } catch (error) {
+    if (error instanceof UsageError) return usageError(called, error.message);
     process.stderr.write(`${error instanceof Error ? error.stack : String(error)}\n`);
     return CRASH_CODE;
   }

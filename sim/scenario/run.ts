@@ -4,6 +4,7 @@
 import { unreachable } from '../../core/lib/assert.ts';
 import type { Result } from '../check/verdict.ts';
 import { run, type Setup } from '../run.ts';
+import { THROWS } from '../trace/failure.ts';
 import { describe, timeText } from '../trace/line.ts';
 import type { TraceSink } from '../trace/recorder.ts';
 import type { Observation } from '../world/observation.ts';
@@ -17,9 +18,6 @@ export interface Judged {
   /** This run's golden trace, if the scenario has one. */
   readonly golden?: Golden;
 }
-
-/** The invariant that is violated when the core throws. */
-export const THROWS = 'the core never throws';
 
 /** The distinct invariants that a run violated. */
 export function brokenPromises({ failure, violations }: Result): readonly string[] {
@@ -90,7 +88,7 @@ class Telling {
     if (text === undefined) return undefined;
     const before = shows[this.#shown - 1];
     const after = before === undefined ? '' : ` after ${JSON.stringify(before)}`;
-    return `the trace does not show ${JSON.stringify(text)}${after}; look with --trace`;
+    return `the trace does not show ${JSON.stringify(text)}${after}; check it with --trace`;
   }
 
   goldenOf({ traceHash }: Result): Golden | undefined {
@@ -132,7 +130,7 @@ function refuseOutcome(expectation: Expectation, result: Result): string | undef
       return result.verdict === 'pass' ? undefined : `expected to pass, but: ${came}`;
     case 'violates':
       if (promises.includes(expectation.promise)) return undefined;
-      return `expected to break ${JSON.stringify(expectation.promise)}, but: ${came}`;
+      return `expected to violate ${JSON.stringify(expectation.promise)}, but: ${came}`;
     default:
       return unreachable(expectation);
   }
@@ -140,7 +138,7 @@ function refuseOutcome(expectation: Expectation, result: Result): string | undef
 
 function refuseGolden(expected: Golden | undefined, is: Golden | undefined): string | undefined {
   if (expected?.hash !== is?.hash) {
-    return `the trace hash was ${expected?.hash} and is ${is?.hash}; look, then --rewrite`;
+    return `the trace hash was ${expected?.hash} and is ${is?.hash}; review it, then use --rewrite`;
   }
   const [was, now] = [expected?.lines?.text ?? '', is?.lines?.text ?? ''];
   if (was === now) return undefined;
@@ -148,5 +146,5 @@ function refuseGolden(expected: Golden | undefined, is: Golden | undefined): str
   const at = newLines.findIndex((line, index) => line !== oldLines[index]);
   const place = at < 0 ? newLines.length : at;
   const [before, after] = [oldLines[place] ?? '(end)', newLines[place] ?? '(end)'];
-  return `golden line ${place + 1} was ${before.trim()} and is ${after.trim()}; look, then --rewrite`;
+  return `golden line ${place + 1} was ${before.trim()} and is ${after.trim()}; review it, then use --rewrite`;
 }

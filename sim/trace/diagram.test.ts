@@ -34,7 +34,7 @@ function message(id: number, from: number, to: number): Message {
   return { id, from, to, content: { kind: 'hangup', call: id } };
 }
 
-test('a message that is lost, delivered, doubled or under way is drawn as such', () => {
+test('a message that is lost, delivered, duplicated or in flight is drawn as such', () => {
   const [lost, twice, late] = [
     message(1, 0, 1),
     message(2, clientEndpoint(0), 1),
@@ -52,7 +52,7 @@ test('a message that is lost, delivered, doubled or under way is drawn as such',
   assert.equal(messages.endUs, [25, 30, 40, -1]);
   assert.equal(
     messages.fate.map((fate) => FATES[fate]),
-    ['lost', 'delivered', 'delivered', 'under way'],
+    ['lost', 'delivered', 'delivered', 'in flight'],
   );
   assert.equal(messages.from, [0, 2, 2, 1], 'clients have the lanes after the nodes');
   assert.equal(messages.gossip, [1, 0, 0, 1]);

@@ -1,7 +1,7 @@
 // Builds the data for a run's space-time diagram as the run proceeds: lanes, events, messages,
 // fault bands, outages and violations. The result is plain JSON, which sim/viewer draws. Columnar
-// storage and a shared string pool keep 100,000 events small enough for one HTML page. Events that
-// do not fit are counted in `omitted`.
+// storage and a shared string pool keep 100,000 events small enough for one HTML page. A longer run
+// is complete only within a window of events; the rest are counted in `omitted`.
 
 import type { Violation } from '../check/checker.ts';
 import type { Result } from '../check/verdict.ts';
@@ -10,6 +10,7 @@ import { CLIENTS, type Decision, type Endpoint, endUs, type Plan } from '../plan
 import { describeDecision } from '../plan/text.ts';
 import type { Message } from '../world/message.ts';
 import type { Observation, ObservationKind } from '../world/observation.ts';
+import { failuresOf } from './failure.ts';
 import { contentText, describe } from './line.ts';
 import type { TraceSink } from './recorder.ts';
 
@@ -29,9 +30,12 @@ export interface Diagram {
   readonly messages: MessageColumns;
   readonly bands: readonly Band[];
   readonly outages: readonly Outage[];
+  /** Includes a crash of the core. The viewer opens at the first. */
   readonly violations: readonly Violation[];
   /** The number of events dropped because there were too many. */
   readonly omitted: number;
+  /** The numbers of the first and last event of the part that is complete. */
+  readonly window: readonly [first: number, last: number];
 }
 
 export interface EventColumns {
@@ -46,7 +50,7 @@ export interface EventColumns {
   readonly details: number[];
 }
 
-export const FATES = ['under way', 'delivered', 'lost'] as const;
+export const FATES = ['in flight', 'delivered', 'lost'] as const;
 
 export interface MessageColumns {
   readonly number: number[];
@@ -55,6 +59,8 @@ export interface MessageColumns {
   readonly sentUs: number[];
   /** -1 if the message was still in flight at the end. */
   readonly endUs: number[];
+  /** The number of the event that ended it, or -1. */
+  readonly endNumber: number[];
   /** Index into `FATES`. */
   readonly fate: number[];
   /** 1 for messages between nodes. */
@@ -78,8 +84,10 @@ export interface Outage {
   readonly why: string;
 }
 
-/** After this many events, only the kinds in ALWAYS are kept. */
+/** The size of the window. Outside it, only the kinds in ALWAYS are kept. */
 const MAX_EVENTS = 200_000;
+/** How much of the window follows the event that it has to show. */
+const EVENTS_AFTER = 20_000;
 const ALWAYS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
   ...(['start', 'crash', 'stop', 'disk', 'fault', 'phase', 'mark'] as const),
 ]);
@@ -93,7 +101,7 @@ export class DiagramBuilder {
     ...{ kind: [], what: [], details: [] },
   };
   readonly #messages: MessageColumns = {
-    ...{ number: [], from: [], to: [], sentUs: [], endUs: [] },
+    ...{ number: [], from: [], to: [], sentUs: [], endUs: [], endNumber: [] },
     ...{ fate: [], gossip: [], what: [], why: [] },
   };
   readonly #rows = new Map<number, number>();
@@ -101,10 +109,20 @@ export class DiagramBuilder {
   readonly #outages: Outage[] = [];
   readonly #downSince = new Map<number, { readonly atUs: number; readonly why: string }>();
   readonly #phases: { readonly name: string; readonly fromUs: number }[] = [];
+  readonly #first: number;
+  readonly #last: number;
   #omitted = 0;
 
-  constructor(plan: Plan) {
+  /** `focus` is the number of an event that the diagram must show, however long the run is. */
+  constructor(plan: Plan, focus = 0) {
     this.#plan = plan;
+    this.#last = Math.max(MAX_EVENTS, focus + EVENTS_AFTER);
+    this.#first = this.#last - MAX_EVENTS + 1;
+  }
+
+  /** Whether the event with this number is within the window. */
+  covers(number: number): boolean {
+    return number >= this.#first && number <= this.#last;
   }
 
   get sink(): TraceSink {
@@ -126,7 +144,6 @@ export class DiagramBuilder {
         ['virtual time', `${Math.round(end / 1_000_000)} s`],
         ['trace hash', result.traceHash],
         ['options', optionsText(options)],
-        ...(result.failure === undefined ? [] : [['failure', result.failure] as const]),
       ],
       lanes: [...names('n', options.nodes), ...names('c', options.clients)],
       nodeLanes: options.nodes,
@@ -138,13 +155,14 @@ export class DiagramBuilder {
       messages: byNumber(this.#messages),
       bands: this.#bands.map((band) => ({ ...band, toUs: Math.min(band.toUs, end) })),
       outages: this.#outages,
-      violations: result.violations,
+      violations: failuresOf(result),
       omitted: this.#omitted,
+      window: [this.#first, Math.min(this.#last, result.events)],
     };
   }
 
   #observe(seen: Observation, number: number): void {
-    if (number > MAX_EVENTS && !ALWAYS.has(seen.kind)) {
+    if (!this.covers(number) && !ALWAYS.has(seen.kind)) {
       this.#omitted++;
       return;
     }
@@ -153,10 +171,10 @@ export class DiagramBuilder {
         this.#send(seen.message, seen.atUs, number);
         return;
       case 'delivered':
-        this.#arrive(seen.message, seen.atUs, 'delivered', '');
+        this.#arrive(seen.message, seen.atUs, number, 'delivered', '');
         return;
       case 'dropped':
-        this.#arrive(seen.message, seen.atUs, 'lost', seen.why);
+        this.#arrive(seen.message, seen.atUs, number, 'lost', seen.why);
         return;
       case 'crash':
       case 'stop':
@@ -196,14 +214,21 @@ export class DiagramBuilder {
     row.to.push(this.#laneOfEndpoint(to));
     row.sentUs.push(atUs);
     row.endUs.push(-1);
-    row.fate.push(FATES.indexOf('under way'));
+    row.endNumber.push(-1);
+    row.fate.push(FATES.indexOf('in flight'));
     row.gossip.push(from < CLIENTS && to < CLIENTS ? 1 : 0);
     row.what.push(this.#text(`m${id} ${contentText(content)}`));
     row.why.push(this.#text(''));
   }
 
   /** Records a message's fate. A duplicate gets a row of its own. */
-  #arrive(message: Message, atUs: number, fate: (typeof FATES)[number], why: string): void {
+  #arrive(
+    message: Message,
+    atUs: number,
+    endNumber: number,
+    fate: (typeof FATES)[number],
+    why: string,
+  ): void {
     let at = this.#rows.get(message.id);
     if (at === undefined) return;
     const row = this.#messages;
@@ -213,6 +238,7 @@ export class DiagramBuilder {
       at = row.number.length - 1;
     }
     row.endUs[at] = atUs;
+    row.endNumber[at] = endNumber;
     row.fate[at] = FATES.indexOf(fate);
     row.why[at] = this.#text(why);
   }

@@ -77,12 +77,13 @@ h2 {
   font-size: 11px; font-weight: 650; letter-spacing: .05em; text-transform: uppercase;
   color: var(--muted); margin: 16px 0 6px;
 }
+#violations { max-height: 42vh; overflow: auto; }
 .violation {
   display: block; width: 100%; text-align: left; margin: 0 0 8px; padding: 9px 11px; line-height: 1.4;
   border-radius: 9px; border: 1px solid var(--bad); background: var(--bad-soft);
 }
 .violation b { color: var(--bad); font-weight: 650; }
-.violation small { color: var(--muted); display: block; }
+.violation small { color: var(--muted); display: block; overflow-wrap: anywhere; }
 .violation ol { margin: 6px 0 0; padding-left: 18px; overflow-wrap: anywhere; }
 .fine { color: var(--good); margin: 14px 0 0; }
 dl { display: grid; grid-template-columns: auto 1fr; gap: 2px 12px; margin: 0; }

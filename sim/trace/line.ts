@@ -28,13 +28,13 @@ const MAX_WIDTH = 140;
 
 export const TRACE_LEGEND: readonly string[] = [
   line('number', 'time', 'who', 'kind', 'what', 'details'),
-  '# time    virtual, h:mm:ss and microseconds, since the world began',
-  '# who     n0 is node 0, c0 is client 0; empty: the world',
-  '# start   a process begins with what its disk holds    stop  it died of itself    crash  of a fault',
-  '# step    the core took an input; details: its effects, in order',
+  '# time    virtual time since the start, as h:mm:ss and microseconds',
+  '# who     n0 is node 0, c0 is client 0; empty for the whole cluster',
+  '# start   a process starts from its disk    stop  it exited    crash  a fault killed it',
+  '# step    the core handled an input; the details are its effects, in order',
   '# durable a commit is on disk      visible  an effect was performed',
-  '# sent, delivered, dropped  a message by its number    call, reply  a request as its client sees it',
-  '# fault   a decision takes effect, or is over    disk  another disk was put in    mark  a situation',
+  '# sent, delivered, dropped  a message, by number    call, reply  a request as its client sees it',
+  '# fault   a fault starts or ends    disk  the disk was replaced    mark  a coverage mark',
 ];
 
 /** `index` is 0-based. */
@@ -141,7 +141,7 @@ function nodeName(node: number): string {
   return node < 0 ? '' : `n${node}`;
 }
 
-function inputText(input: Input): string {
+export function inputText(input: Input): string {
   switch (input.kind) {
     case 'request':
       return `request ${input.request} ${input.web.target}`;

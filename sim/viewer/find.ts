@@ -13,6 +13,23 @@ export function itemAt(state: State, view: Viewport, x: number, y: number): Item
   return eventAt(state, view, x, y) ?? messageAt(state, view, x, y);
 }
 
+/** The item for an event number of the trace, with the time of that event. */
+export function numbered(
+  { diagram: { events, messages } }: State,
+  number: number,
+): { readonly item: Item; readonly atUs: number } | undefined {
+  const places = [
+    ['event', events.number, events.atUs],
+    ['message', messages.number, messages.sentUs],
+    ['message', messages.endNumber, messages.endUs],
+  ] as const;
+  for (const [kind, numbers, times] of places) {
+    const row = numbers.indexOf(number);
+    if (row >= 0) return { item: { kind, row }, atUs: times[row]! };
+  }
+  return undefined;
+}
+
 function eventAt(state: State, view: Viewport, x: number, y: number): Item | undefined {
   const { events, kinds } = state.diagram;
   let best: { readonly row: number; readonly distance: number } | undefined;

@@ -3,7 +3,7 @@
 
 import type { Diagram } from '../trace/diagram.ts';
 import { drawPicture } from './draw.ts';
-import { itemAt, search } from './find.ts';
+import { itemAt, numbered, search } from './find.ts';
 import { drawOverview, overviewUs } from './overview.ts';
 import {
   byId,
@@ -16,7 +16,11 @@ import {
   showViolations,
 } from './panel.ts';
 import { type Item, type State, timeOf, wordsOf } from './state.ts';
-import { AXIS_PX, clockText, Viewport } from './viewport.ts';
+import { AXIS_PX, clockText, firstAt, Viewport } from './viewport.ts';
+
+/** How many earlier events are in view when the page jumps to an event. */
+const LEAD_EVENTS = 40;
+const MIN_SPAN_US = 2000;
 
 const diagram = JSON.parse(byId('diagram').textContent!) as Diagram;
 const state: State = {
@@ -33,6 +37,7 @@ const overview = byId<HTMLCanvasElement>('overview');
 const tip = byId('tip');
 const colourCache = new Map<string, string>();
 let isDrawPlanned = false;
+let shownViolation = -1;
 
 /** Looks up a color in the page's CSS custom properties. */
 function colours(name: string): string {
@@ -77,10 +82,7 @@ const host: PanelHost = {
     const atUs = timeOf(state, item);
     if (atUs < view.fromUs || atUs > view.toUs) view.goTo(atUs);
   },
-  goTo: (atUs) => {
-    view.goTo(atUs, Math.min(view.toUs - view.fromUs, Math.max(2_000_000, diagram.endUs / 50)));
-    redraw();
-  },
+  showViolation,
   redraw,
 };
 
@@ -173,11 +175,32 @@ function fit(): void {
   redraw();
 }
 
+/** Selects an event by its number in the trace, and zooms in on what led up to it. */
+function showEvent(number: number): boolean {
+  const found = numbered(state, number);
+  if (found === undefined) return false;
+  const { item, atUs } = found;
+  const { events, messages } = diagram;
+  const earlierUs = events.atUs[Math.max(0, firstAt(events.number, number) - LEAD_EVENTS)]!;
+  const sinceUs = atUs - Math.min(earlierUs, timeOf(state, item));
+  view.resize(picture.clientWidth, picture.clientHeight);
+  view.goTo(atUs, Math.max(MIN_SPAN_US, 2.2 * sinceUs));
+  view.showLane(Math.max(0, (item.kind === 'event' ? events.lane : messages.to)[item.row]!));
+  choose(item);
+  return true;
+}
+
+function showViolation(index: number): void {
+  const violation = diagram.violations[index];
+  if (violation === undefined) return;
+  shownViolation = index;
+  // A later violation may lie outside the events that the page holds.
+  if (!showEvent(violation.event)) view.goTo(violation.atUs);
+  redraw();
+}
+
 function nextViolation(): void {
-  const { violations } = diagram;
-  if (violations.length === 0) return;
-  const middle = (view.fromUs + view.toUs) / 2;
-  host.goTo((violations.find(({ atUs }) => atUs > middle + 1) ?? violations[0]!).atUs);
+  showViolation((shownViolation + 1) % diagram.violations.length);
 }
 
 function listenToKeys(): void {
@@ -251,9 +274,10 @@ function listenToTheme(): void {
   });
 }
 
-/** Applies the URL fragment: `#t=12.5` (seconds), `#span=2`, `#q=crash`, `#dark` or `#light`. */
+/** Applies the URL fragment: `#event=7`, `#t=12.5` (seconds), `#span=2`, `#q=crash`, `#dark`. */
 function followAddress(): void {
   for (const [name, value] of new URLSearchParams(location.hash.slice(1))) {
+    if (name === 'event') showEvent(Number(value));
     if (name === 't') view.goTo(Number(value) * 1_000_000, diagram.endUs / 100);
     if (name === 'span') view.goTo((view.fromUs + view.toUs) / 2, Number(value) * 1_000_000);
     if (name === 'dark' || name === 'light') document.documentElement.dataset['theme'] = name;
@@ -278,6 +302,7 @@ listenToTheme();
 byId('zoom-in').addEventListener('click', () => zoomBy(0.6));
 byId('zoom-out').addEventListener('click', () => zoomBy(1 / 0.6));
 byId('fit').addEventListener('click', fit);
+showViolation(0);
 followAddress();
 new ResizeObserver(redraw).observe(picture);
 redraw();

@@ -20,7 +20,7 @@ const AROUND = 14;
 /** The panel's callbacks into the page. */
 export interface PanelHost {
   choose(item: Item): void;
-  goTo(atUs: number): void;
+  showViolation(index: number): void;
   redraw(): void;
 }
 
@@ -43,23 +43,26 @@ export function showViolations({ diagram }: State, host: PanelHost): void {
   const section = byId('violations');
   const { violations, verdict } = diagram;
   if (violations.length === 0) {
-    const text = verdict === 'pass' ? 'No promise was broken.' : `The run ended in: ${verdict}.`;
+    const text =
+      verdict === 'pass' ? 'No invariant was violated.' : `The run ended in: ${verdict}.`;
     section.replaceChildren(element('p', text, verdict === 'pass' ? 'fine' : ''));
     return;
   }
-  section.replaceChildren(element('h2', 'Broken promises'));
-  for (const { promise, checker, nodes, atUs, explanation } of violations) {
+  section.replaceChildren(element('h2', 'Violations'));
+  for (const [index, violation] of violations.entries()) {
+    const { promise, checker, nodes, atUs, event, record, explanation } = violation;
     const card = element('button', '', 'violation');
     card.type = 'button';
     const where = nodes.map((node) => `n${node}`).join(', ');
     card.append(
       element('b', promise),
-      element('small', `${clockText(atUs, 1)}${where === '' ? '' : ` at ${where}`}, by ${checker}`),
+      element('small', `event ${event}, ${clockText(atUs, 1)}${where === '' ? '' : `, ${where}`}`),
+      element('small', `${record === undefined ? '' : `${record}, `}found by ${checker}`),
     );
     const list = element('ol');
     list.append(...explanation.map((line) => element('li', line)));
     card.append(list);
-    card.addEventListener('click', () => host.goTo(atUs));
+    card.addEventListener('click', () => host.showViolation(index));
     section.append(card);
   }
 }
@@ -77,19 +80,20 @@ export function showSelected(state: State, host: PanelHost): void {
   const rows: [string, string][] = [
     ['time', clockText(timeOf(state, selected), 1)],
     ['event', String(numberOf(state, selected))],
-    ['who', who === '' ? 'the world' : who],
+    ['who', who === '' ? 'the cluster' : who],
     ['kind', kind],
     ['what', what],
     ['details', details],
   ];
   if (selected.kind === 'message') {
-    const endUs = state.diagram.messages.endUs[selected.row]!;
-    if (endUs >= 0) rows.splice(1, 0, ['until', clockText(endUs, 1)]);
+    const { endUs, endNumber } = state.diagram.messages;
+    const [atUs, number] = [endUs[selected.row]!, endNumber[selected.row]!];
+    if (atUs >= 0) rows.splice(2, 0, ['until', `${clockText(atUs, 1)}, event ${number}`]);
   }
   for (const [name, value] of rows) {
     if (value !== '') list.append(element('dt', name), element('dd', value));
   }
-  section.replaceChildren(element('h2', 'Chosen'), list);
+  section.replaceChildren(element('h2', 'Selected'), list);
   showNearby(state, host, selected, nearby);
 }
 
@@ -167,7 +171,7 @@ export function showLegend({ diagram, hidden }: State, host: PanelHost): void {
     element('kbd', '0'),
     ' for everything, ',
   );
-  help.append(element('kbd', 'N'), ' to the next broken promise.');
+  help.append(element('kbd', 'N'), ' to the next violation.');
   section.replaceChildren(element('h2', 'Legend'), list, help);
 }
 
@@ -175,7 +179,9 @@ export function showFacts({ diagram }: State): void {
   const list = element('dl');
   for (const [name, value] of diagram.facts) list.append(element('dt', name), element('dd', value));
   if (diagram.omitted > 0) {
-    list.append(element('dt', 'left out'), element('dd', `${diagram.omitted} later events`));
+    const [first, last] = diagram.window;
+    const text = `${diagram.omitted} events; only ${first} to ${last} are complete`;
+    list.append(element('dt', 'omitted'), element('dd', text));
   }
   byId('facts').replaceChildren(element('h2', 'Run'), list);
 }

@@ -88,7 +88,7 @@ export function wordsOf(
       details: texts[events.details[row]!]!,
     };
   }
-  const fate = (['under way', 'delivered', 'lost'] as const)[messages.fate[row]!]!;
+  const fate = (['in flight', 'delivered', 'lost'] as const)[messages.fate[row]!]!;
   const why = texts[messages.why[row]!]!;
   return {
     who: lanes[messages.from[row]!]!,

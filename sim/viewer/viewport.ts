@@ -80,6 +80,11 @@ export class Viewport {
     this.#top = Math.min(most, Math.max(0, this.#top + byPx));
   }
 
+  /** Scrolls a lane to the middle, as far as the lanes extend. */
+  showLane(lane: number): void {
+    this.scroll(this.y(lane) - this.#height / 2);
+  }
+
   /** Centers the view on a time, optionally with a new span. */
   goTo(atUs: number, spanUs: number = this.toUs - this.fromUs): void {
     this.#show(atUs - spanUs / 2, Math.max(SMALLEST_WINDOW_US, spanUs));

@@ -1,0 +1,170 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { MUTANTS } from '../mutants/all.ts';
+import { type Mutant, onInput } from '../mutants/mutant.ts';
+import { commandRow } from '../report/layout.ts';
+import { commandFor } from './commands.ts';
+import { revisionText } from './revision.ts';
+import { type Printed, printedBy, reportOf } from './testing/session.ts';
+
+const SMALL = '--seed 42 --nodes 2 --clients 1 --safety-secs 10 --log-secs 0'.split(' ');
+const UNSYNCED = MUTANTS.find(({ name }) => name === 'answers leave before they are durable')!;
+const THROWING: Mutant = {
+  name: 'the core throws when a certificate was issued',
+  what: 'throws',
+  catchers: ['assertion'],
+  seeds: 1,
+  build: onInput((input) => {
+    if (input.kind === 'issued') throw new Error('planted');
+    return input;
+  }),
+};
+
+function simulate(...args: readonly string[]): Printed {
+  return printedBy(args, (session) => commandFor(session.arguments)(session));
+}
+
+function assertFits({ lines }: Printed, verdict: string): void {
+  assert.equal(
+    lines.filter((line) => line.length > 80),
+    [],
+  );
+  assert.match(lines.at(-2)!, /^trace hash [0-9a-f]{16}$/);
+  assert.is(lines.at(-1), `verdict ${verdict}`);
+}
+
+function inDirectory(use: (directory: string) => void): void {
+  const directory = mkdtempSync(join(tmpdir(), 'akamu-story-'));
+  try {
+    use(directory);
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+}
+
+/** The words that a shell reads from a printed command. */
+function shellWords(command: string): readonly string[] {
+  return execFileSync('sh', ['-c', `printf '%s\\n' ${command}`], { encoding: 'utf8' })
+    .trim()
+    .split('\n');
+}
+
+test('a run fits on one screen, and its replay command gives the same run', () => {
+  const printed = simulate(...SMALL);
+  assertFits(printed, 'pass');
+  assert.ok(printed.lines.length <= 24);
+  assert.match(
+    printed.text,
+    /^Clients +[1-9]\d* certificates? issued.* [1-9]\d* operations? completed/m,
+  );
+  assert.match(printed.text, /^Recovery +converged [\d.]+m?s after the faults ended/m);
+  const command = /^Replay +akamu sim (.*)\ntrace hash/ms.exec(printed.text)![1]!;
+  const again = simulate(...shellWords(command), '--verbose');
+  assert.equal(again.lines.slice(-2), printed.lines.slice(-2));
+  assert.match(again.text, /^seed=42 nodes=2 .*\ncheckers durability .*\ncounts .*\nmarks /);
+});
+
+test('the key-value workload counts its own operations', () => {
+  const printed = simulate(...SMALL, '--workload', 'kv', '--flows-per-hour', '3600');
+  assertFits(printed, 'pass');
+  assert.match(printed.text, /^Clients +[1-9]\d* of \d+ requests succeeded: [1-9]\d* puts?,/m);
+});
+
+test('a run that is cut short or does not recover never claims to have converged', () => {
+  const cut = simulate(...SMALL, '--max-events', '50');
+  assert.match(cut.text, /^Recovery +not checked/m);
+  assert.match(cut.text, /no violations in the first \d+ events/);
+  const stuck = simulate(...SMALL, '--liveness-secs', '1', '--delay-us', '500000');
+  assertFits(stuck, 'liveness');
+  assert.match(stuck.text, /^Recovery +did not converge within 1s/m);
+});
+
+test('a failure report names the node and quotes the failing event as --trace prints it', () => {
+  const printed = reportOf(UNSYNCED);
+  assertFits(printed, 'safety');
+  assert.is(printed.code, 3);
+  const [, event] = /^Event +(.*?)\nNode +n\d$/ms.exec(printed.text)!;
+  const squeezed = (text: string): string => text.replace(/\s+/g, '');
+  const number = Number(event!.split(' ')[0]);
+  const traced = reportOf(UNSYNCED, '--trace').lines.find((line) =>
+    line.trim().startsWith(`${number} `),
+  );
+  assert.is(squeezed(event!), squeezed(traced!));
+  assert.match(traced!, / visible /, 'the checker reports the effect that left too early');
+  assert.match(
+    printed.text,
+    /^Trace +akamu sim --seed 1 --trace.*\nDraw .* --html .*\nShrink .* --shrink/m,
+  );
+});
+
+test('a crash of the core is reported with its event, node, input and record', () => {
+  const printed = reportOf(THROWING);
+  assertFits(printed, 'crash');
+  assert.match(printed.text, /^Violated +the core never throws\nEvent +\d+ 0:00:/m);
+  const [, node, order] = /^Node +(n\d)\nRecord +order\/(\S+)$/m.exec(printed.text)!;
+  const flat = printed.text.replace(/\s+/g, ' ');
+  assert.match(
+    flat,
+    `${node} threw after this event, on the input "issued ${order} ok" - Error: planted`,
+  );
+});
+
+test('a failure is shrunk to a file, whose replay says that it fails as expected', () => {
+  inDirectory((directory) => {
+    const [from, to] = [join(directory, 'from.toml'), join(directory, 'to.toml')];
+    const options = 'nodes = 1\nclients = 1\nsafetySecs = 1\nlivenessSecs = 1\ndelayUs = 900000';
+    writeFileSync(from, `why = "x"\nexpect = "pass"\n[options]\n${options}\n`);
+    const unexpected = simulate('--replay', from);
+    assertFits(unexpected, 'liveness');
+    assert.match(unexpected.text, /^Scenario +not as expected/m);
+    assert.is(unexpected.code, 4);
+    assert.is(simulate('--replay', from, '--shrink', '--out', to).code, 4);
+    const expected = simulate('--replay', to);
+    assert.equal([expected.code, expected.lines.at(-3)], [0, 'Scenario  as expected']);
+    const nowhere = join(directory, 'missing', 'run.html');
+    assert.throws(
+      () => simulate('--replay', to, '--html', nowhere),
+      /cannot write the --html file/,
+    );
+  });
+});
+
+test('a shell reads a wrapped command as the original words', () => {
+  const path = `scenarios/${'long-name-'.repeat(20)}.toml`;
+  const lines = commandRow('', ['akamu sim', `--replay ${path}`, "--html 'a $b.html'"]);
+  assert.ok(lines.every((line) => line.length <= 80));
+  const words = ['akamu', 'sim', '--replay', path, '--html', 'a $b.html'];
+  assert.equal(shellWords(lines.join('\n')), words);
+});
+
+test('the revision is the commit with a dirty flag, or else the package version', () => {
+  inDirectory((root) => {
+    // A git hook's environment would point these commands at the real repository.
+    const env = { PATH: process.env['PATH'] };
+    const git = (...args: string[]): string => {
+      const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.org'];
+      return execFileSync('git', [...author, ...args], {
+        cwd: root,
+        env,
+        stdio: 'pipe',
+      }).toString();
+    };
+    const installed = join(root, 'installed');
+    mkdirSync(installed);
+    writeFileSync(join(installed, 'package.json'), '{"version":"1.2.3"}');
+    git('init');
+    git('add', '.');
+    git('commit', '-m', 'first');
+    const commit = `commit ${git('rev-parse', 'HEAD').slice(0, 8)}`;
+    assert.is(revisionText(root), commit);
+    writeFileSync(join(installed, 'package.json'), '{"version":"1.2.4"}');
+    assert.is(revisionText(root), `${commit}-dirty`);
+    assert.is(revisionText(installed), 'version 1.2.4');
+  });
+});
+
+test.run();

@@ -1,0 +1,71 @@
+// Opens `--html` pages in a real browser.
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import * as assert from 'uvu/assert';
+import { type Chromium, suiteInChromium } from '../../server/console/testing/chromium.ts';
+import { RunningHash } from '../lib/hash.ts';
+import { MUTANTS } from '../mutants/all.ts';
+import { quiet } from '../plan/options.ts';
+import { type Execute, runAndReport } from './one.ts';
+import { printedBy, reportOf } from './testing/session.ts';
+
+const EVENTS = 1_000_000;
+const FAILING = 700_002;
+
+/** A million events, made up because a real run takes a minute: messages and their deliveries. */
+const longRun: Execute = ({ traceSink, maxEvents = EVENTS }) => {
+  const hash = new RunningHash();
+  const events = Math.min(EVENTS, maxEvents);
+  for (let index = 0; index < events; index++) {
+    const message = {
+      id: index >> 1,
+      from: 0,
+      to: 1,
+      content: { kind: 'hangup', call: 1 },
+    } as const;
+    traceSink!({ kind: index % 2 === 0 ? 'sent' : 'delivered', atUs: index, message }, index, hash);
+  }
+  const found = { promise: 'planted', checker: 'test', nodes: [1], record: 'order/a1' };
+  const violations = [{ ...found, explanation: [], atUs: FAILING - 1, event: FAILING }];
+  const empty = { counts: {}, marks: {}, figures: {}, traceHash: hash.hex() };
+  return { result: { verdict: 'safety', violations, events, virtualUs: events, ...empty } };
+};
+
+suiteInChromium('the diagram', (test, start) => {
+  let browser: Chromium;
+  let directory: string;
+  test.before(async () => {
+    directory = mkdtempSync(join(tmpdir(), 'akamu-diagram-'));
+    browser = await start();
+  });
+  test.after(async () => {
+    await browser.close();
+    rmSync(directory, { recursive: true });
+  });
+
+  /** The text of the panel that describes the selected item. */
+  async function selectedIn(file: string): Promise<string> {
+    await browser.goTo(pathToFileURL(file).href);
+    await browser.until(`location.href.endsWith(${JSON.stringify(file.split('/').at(-1))})`);
+    assert.equal(browser.troubles, []);
+    return browser.run<string>(`document.getElementById('selected').innerText`);
+  }
+
+  test('it opens with the event of the failure report selected', async () => {
+    const file = join(directory, 'mutant.html');
+    const mutant = MUTANTS.find(({ name }) => name === 'answers leave before they are durable')!;
+    const event = /^Event +(\d+) /m.exec(reportOf(mutant, '--html', file).text)![1];
+    assert.match(await selectedIn(file), new RegExp(`\\bevent\\s+${event}\\s`));
+  });
+
+  test('it does so deep in a run of a million events', async () => {
+    const file = join(directory, 'long.html');
+    const plan = { seed: 1, options: quiet({ nodes: 2, clients: 0 }), decisions: [] };
+    const { text } = printedBy(['--html', file], (session) => runAndReport(session, plan, longRun));
+    assert.match(text, /^Event +700002 \S+ n1 delivered m350000 .*\nNode +n1\nRecord +order\/a1$/m);
+    assert.match(await selectedIn(file), /event 700002\s.*m350000 /s);
+  });
+}).run();

@@ -1,0 +1,28 @@
+// Identifies the code that is running, since a seed reproduces a run only on the same code.
+
+import { spawnSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
+const GIT_TIMEOUT_MS = 10_000;
+
+/** `commit 1a2b3c4d`, `commit 1a2b3c4d-dirty`, or `version 1.2.3` outside a git checkout. */
+export function revisionText(root: string = ROOT): string {
+  // Without this test, a package installed inside another project would report that one's commit.
+  const isCheckout = existsSync(join(root, '.git'));
+  const commit = isCheckout ? git(root, 'rev-parse', '--short=8', 'HEAD') : undefined;
+  if (commit === undefined) {
+    return `version ${JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).version}`;
+  }
+  const isClean = git(root, 'status', '--porcelain', '--untracked-files=no') === '';
+  return `commit ${commit}${isClean ? '' : '-dirty'}`;
+}
+
+/** Undefined if git is missing or fails. */
+function git(cwd: string, ...args: readonly string[]): string | undefined {
+  const how = { cwd, encoding: 'utf8', timeout: GIT_TIMEOUT_MS } as const;
+  const { status, stdout } = spawnSync('git', ['--no-optional-locks', ...args], how);
+  return status === 0 ? stdout.trim() : undefined;
+}

@@ -1,0 +1,34 @@
+// Runs simulator commands in the test's own process, and collects what they print.
+
+import type { Mutant } from '../../mutants/mutant.ts';
+import { runDefective, worldOf } from '../../mutants/prove.ts';
+import { readArguments } from '../arguments.ts';
+import { runAndReport } from '../one.ts';
+import type { Session } from '../session.ts';
+
+export interface Printed {
+  readonly code: number;
+  readonly lines: readonly string[];
+  readonly text: string;
+}
+
+/** `command` must be synchronous. */
+export function printedBy(
+  args: readonly string[],
+  command: (session: Session) => unknown,
+): Printed {
+  const parsed = readArguments(args);
+  if (typeof parsed === 'string') throw new Error(parsed);
+  const lines: string[] = [];
+  const print = (line: string): void => void lines.push(line);
+  const code = command({ called: 'akamu sim', arguments: parsed, print, progress: () => {} });
+  return { code: code as number, lines, text: lines.join('\n') };
+}
+
+/** Reports a short run of a mutant with seed 1. */
+export function reportOf(mutant: Mutant, ...args: readonly string[]): Printed {
+  const plan = worldOf({ ...mutant, options: { clients: 1, safetySecs: 8, ...mutant.options } }, 1);
+  return printedBy(args, (session) => {
+    return runAndReport(session, plan, (setup) => ({ result: runDefective(mutant, plan, setup) }));
+  });
+}

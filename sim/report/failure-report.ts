@@ -1,0 +1,65 @@
+// Reports a violation or a crash: the invariant, the event with its trace line, the nodes, the
+// record and the checker's explanation.
+
+import type { Violation } from '../check/checker.ts';
+import { THROWS } from '../trace/failure.ts';
+import { lineOf } from '../trace/line.ts';
+import type { TraceSink } from '../trace/recorder.ts';
+import type { Observation } from '../world/observation.ts';
+import { bulletRow, countText, listRow, row } from './layout.ts';
+
+/** Lines of an explanation that a short report shows. */
+const MAX_CAUSES = 6;
+const KEPT = 4096;
+
+/** Keeps the latest events of a run, since a violation is usually among them. */
+export class RecentEvents {
+  readonly #ring: Observation[] = [];
+  #count = 0;
+
+  get sink(): TraceSink {
+    return (seen) => {
+      this.#ring[this.#count++ % KEPT] = seen;
+    };
+  }
+
+  /** The `--trace` line of the event with this number, or undefined if it is too old. */
+  line(event: number): string | undefined {
+    const isKept = event > Math.max(0, this.#count - KEPT) && event <= this.#count;
+    return isKept ? lineOf(this.#ring[(event - 1) % KEPT]!, event - 1) : undefined;
+  }
+}
+
+/** Reports the first failure and counts the others, or with `isVerbose` reports them all. */
+export function failureLines(
+  failures: readonly Violation[],
+  traceLine: (event: number) => string,
+  isVerbose: boolean,
+): readonly string[] {
+  const shown = isVerbose ? failures : failures.slice(0, 1);
+  const lines = shown.flatMap((one) => ['', ...linesOf(one, traceLine(one.event), isVerbose)]);
+  const more = failures.length - shown.length;
+  if (more === 0) return lines;
+  return [...lines, ...row('Also', `${countText(more, 'more violation')}; see --verbose`)];
+}
+
+function linesOf(failure: Violation, traceLine: string, isVerbose: boolean): readonly string[] {
+  const { promise, checker, nodes, record } = failure;
+  const names = nodes.map((node) => `n${node}`);
+  return [
+    ...row('Violated', promise === THROWS ? promise : `${promise} (checker ${checker})`),
+    ...row('Event', traceLine.trim()),
+    ...listRow(nodes.length === 1 ? 'Node' : 'Nodes', names),
+    ...(record === undefined ? [] : row('Record', record)),
+    ...bulletRow('Cause', isVerbose ? failure.explanation : causesOf(failure)),
+  ];
+}
+
+/** A stack trace matters most at its start, and a history at its end. */
+function causesOf({ promise, explanation }: Violation): readonly string[] {
+  const more = explanation.length - MAX_CAUSES;
+  if (more <= 1) return explanation;
+  if (promise === THROWS)
+    return [...explanation.slice(0, MAX_CAUSES), `(${more} more with --verbose)`];
+  return [`(${more} earlier lines with --verbose)`, ...explanation.slice(more)];
+}

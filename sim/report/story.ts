@@ -1,0 +1,110 @@
+// Summarizes a run on one screen: the cluster, its faults, what clients achieved, how long it took
+// to converge and what was checked. It only observes the run, and never affects it.
+
+import type { Result } from '../check/verdict.ts';
+import { MS, SECOND } from '../lib/clock.ts';
+import { isByzantine } from '../plan/members.ts';
+import type { Plan } from '../plan/plan.ts';
+import { failuresOf } from '../trace/failure.ts';
+import type { TraceSink } from '../trace/recorder.ts';
+import { countText, listRow, row } from './layout.ts';
+import { Tally } from './tally.ts';
+import { roughDuration, Timeline } from './timeline.ts';
+
+export interface Ending {
+  readonly result: Result;
+  /** How many checkers watched the run. */
+  readonly checkers: number;
+  /** An event limit ended the run early. */
+  readonly isCutShort: boolean;
+}
+
+/** The timeline gets at least this many lines, even if the rest is unusually long. */
+const MIN_TIMELINE = 7;
+
+export class Story {
+  readonly #plan: Plan;
+  readonly #timeline: Timeline;
+  readonly #tally = new Tally();
+  #healedUs: number | undefined;
+
+  constructor(plan: Plan) {
+    this.#plan = plan;
+    this.#timeline = new Timeline(plan.options.nodes);
+  }
+
+  get sink(): TraceSink {
+    return (seen) => {
+      if (seen.kind === 'phase' && seen.phase === 'liveness') this.#healedUs = seen.atUs;
+      if (this.#healedUs === undefined) this.#timeline.observe(seen);
+      this.#tally.observe(seen);
+    };
+  }
+
+  /** The timeline shrinks so that the story fits into `height` lines. */
+  lines(ending: Ending, height: number): readonly string[] {
+    const { result } = ending;
+    const { options, workload = 'acme' } = this.#plan;
+    const before = [
+      ...listRow('Cluster', clusterOf(this.#plan)),
+      ...listRow('Settings', settingsOf(this.#plan)),
+    ];
+    const after = [
+      ...listRow('Network', [
+        `${roughDuration(options.delayUs)} latency`,
+        ...this.#tally.messages(),
+      ]),
+      ...listRow('Clients', this.#tally.clients(workload)),
+      ...row('Recovery', this.#recovery(ending)),
+      ...row('Checked', checkedText(ending)),
+    ];
+    const room = Math.max(MIN_TIMELINE, height - before.length - after.length);
+    const untilUs = this.#healedUs ?? result.virtualUs;
+    return [...before, ...this.#timeline.lines(untilUs, room, failuresOf(result)[0]), ...after];
+  }
+
+  #recovery({ result, isCutShort }: Ending): string {
+    if (this.#healedUs === undefined) return 'not checked: the run stopped before the faults ended';
+    const time = roughDuration(result.virtualUs - this.#healedUs);
+    const limit = roughDuration(this.#plan.options.livenessSecs * SECOND);
+    if (result.violations.some(({ checker }) => checker.startsWith('liveness:'))) {
+      return `did not converge within ${limit} after the faults ended`;
+    }
+    if (isCutShort || result.verdict !== 'pass')
+      return `the run stopped ${time} after the faults ended`;
+    return `converged ${time} after the faults ended (limit: ${limit})`;
+  }
+}
+
+function clusterOf({ options, workload }: Plan): readonly string[] {
+  const { nodes, clients } = options;
+  const indexes = Array.from({ length: nodes }, (_, index) => index);
+  const byzantine = indexes.filter((index) => isByzantine(index, options)).length;
+  const older = Math.min(options.older, nodes);
+  return [
+    countText(nodes, workload === 'kv' ? 'key-value node' : 'CA node'),
+    ...(older > 0 ? [`${older} on an older version`] : []),
+    ...(byzantine > 0 ? [`${byzantine} Byzantine`] : []),
+    countText(clients, workload === 'kv' ? 'client' : 'ACME client'),
+  ];
+}
+
+/** The options that shape a run most. `--verbose` prints them all. */
+function settingsOf({ options }: Plan): readonly string[] {
+  return [
+    `gossip every ${roughDuration(options.gossipIntervalMs * MS)}`,
+    `leases of ${roughDuration(options.ownershipTtlSecs * SECOND)}`,
+    ...(options.skewMs > 0 ? [`clock skew up to ${roughDuration(options.skewMs * MS)}`] : []),
+    ...(options.logSecs > 0 ? ['issuance log'] : []),
+    ...(options.bindings > 0 ? ['EAB required'] : []),
+    ...(options.rules > 0 ? ['name policy'] : []),
+    ...(options.realCrypto > 0 ? ['real cryptography'] : []),
+  ];
+}
+
+function checkedText({ result, checkers, isCutShort }: Ending): string {
+  const { length } = failuresOf(result);
+  const found = length === 0 ? 'no violations' : countText(length, 'violation');
+  const events = `${isCutShort ? 'the first ' : ''}${countText(result.events, 'event')}`;
+  return `${countText(checkers, 'invariant checker')} found ${found} in ${events}`;
+}

@@ -1,0 +1,74 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { SECOND } from '../lib/clock.ts';
+import { planFaults } from '../plan/faults.ts';
+import { OPTION_NAMES } from '../plan/options.ts';
+import { type Decision, planOf } from '../plan/plan.ts';
+import { Disk } from '../world/disk.ts';
+import { roughDuration, Timeline } from './timeline.ts';
+
+const DISK = new Disk();
+
+function started(nodes: number): Timeline {
+  const timeline = new Timeline(nodes);
+  for (let node = 0; node < nodes; node++) start(timeline, node, 0);
+  return timeline;
+}
+
+function start(timeline: Timeline, node: number, atUs: number): void {
+  timeline.observe({ kind: 'start', atUs, node, boot: 1, id: `n${node}`, disk: DISK });
+}
+
+function inject(timeline: Timeline, decision: Decision): void {
+  timeline.observe({ kind: 'fault', atUs: decision.atUs, decision, isOver: false });
+}
+
+test('each fault is drawn on its lane at its time, and counted unless it had no effect', () => {
+  const timeline = started(2);
+  const crash = { kind: 'crash', node: 0, boundary: 0, downUs: SECOND } as const;
+  inject(timeline, { ...crash, atUs: 10 * SECOND });
+  timeline.observe({ kind: 'crash', atUs: 10 * SECOND, node: 0, point: { at: 'idle' }, lost: [] });
+  inject(timeline, { ...crash, atUs: 11 * SECOND });
+  start(timeline, 0, 13 * SECOND);
+  const cut = { from: [0], to: [1], bothWays: true, forUs: 99 * SECOND };
+  inject(timeline, { kind: 'partition', atUs: 60 * SECOND, ...cut });
+  assert.equal(timeline.lines(70 * SECOND, 10, { nodes: [1], atUs: 65 * SECOND }), [
+    'Faults    |0s                                |35s                         1m10s|',
+    '  n0      ..........X___........................................................',
+    '  n1      .................................................................!....',
+    '  network ............................................................P~~~~~~~~~',
+    '          X 1 crash  P 1 partition  _ down  ~ impaired  ! failure',
+  ]);
+});
+
+test('thousands of faults on 32 nodes over nine days fit, and a rare one stays visible', () => {
+  const safetySecs = 9 * 86_400;
+  const rates = OPTION_NAMES.filter((name) => name.endsWith('PerHour')).map((name) => [name, 0]);
+  const common = { crashesPerHour: 1, partitionsPerHour: 5, linkFaultsPerHour: 5 };
+  const options = { ...Object.fromEntries(rates), ...common, nodes: 32, safetySecs };
+  const { decisions } = planOf(1, options, [planFaults]);
+  assert.ok(decisions.length > 2000);
+  const timeline = started(32);
+  inject(timeline, { kind: 'empty', atUs: 0, node: 31, downUs: SECOND });
+  for (const decision of decisions) inject(timeline, decision);
+  const lines = timeline.lines(safetySecs * SECOND, 12);
+  assert.ok(lines.length <= 12 && lines.every((line) => line.length <= 80), lines.join('\n'));
+  assert.match(lines[0]!, /\|4d12h +9d\|$/);
+  assert.match(lines.join('\n'), /^ {2}n\d\d-n31 EX/m);
+});
+
+test('durations are cut to what a reader needs', () => {
+  const us = [0, 300, 1500, 500_000, 7_550_000, 12_900_000, 150_000_000, 90_061_000_000];
+  assert.equal(us.map(roughDuration), [
+    '0s',
+    '300us',
+    '1ms',
+    '500ms',
+    '7.5s',
+    '12s',
+    '2m30s',
+    '1d1h',
+  ]);
+});
+
+test.run();

@@ -1,0 +1,48 @@
+// Presents a crash of the core as a violation, so that reports and diagrams treat both alike.
+
+import type { Input } from '../../core/modules.ts';
+import { factsOf } from '../actor/exchange-facts.ts';
+import type { Violation } from '../check/checker.ts';
+import type { CrashSite, Result } from '../check/verdict.ts';
+import { inputText } from './line.ts';
+
+/** The invariant that is violated when the core throws. */
+export const THROWS = 'the core never throws';
+
+/** The kind of record that the first id in a route's URL refers to. */
+const RECORD_KINDS: { readonly [route: string]: string } = {
+  account: 'account',
+  orders: 'account',
+  order: 'order',
+  finalize: 'order',
+  authz: 'authorization',
+  challenge: 'authorization',
+  certificate: 'certificate',
+};
+
+/** A run's violations, including a crash, in the order of their events. */
+export function failuresOf({ violations, crash, failure = '' }: Result): readonly Violation[] {
+  if (crash === undefined) return violations;
+  const { node, input, ...site } = crash;
+  const [head = '', ...stack] = failure.split('\n').map((line) => line.trim());
+  const error = head.slice(head.indexOf(': ') + 2);
+  const explanation = [`n${node} threw after this event, on the input "${input}"`, error, ...stack];
+  const thrown = { ...site, promise: THROWS, checker: 'assertion', nodes: [node], explanation };
+  return [...violations, thrown].sort((a, b) => a.event - b.event);
+}
+
+/** Describes the input that the core threw on, with its record if it refers to a single one. */
+export function crashInput(input: Input | undefined): Pick<CrashSite, 'input' | 'record'> {
+  if (input === undefined) return { input: 'boot' };
+  const record = recordOf(input);
+  return { input: inputText(input), ...(record !== undefined && { record }) };
+}
+
+function recordOf(input: Input): string | undefined {
+  if (input.kind === 'validated') return `authorization/${input.authorization}`;
+  if (input.kind === 'issued') return `order/${input.order}`;
+  if (input.kind !== 'request') return undefined;
+  const { route, ids } = factsOf(input.web);
+  const kind = RECORD_KINDS[route];
+  return kind === undefined || ids[0] === undefined ? undefined : `${kind}/${ids[0]}`;
+}
