@@ -75,7 +75,7 @@ export class Recorder {
   }
 
   report(checker: string, finding: Finding): void {
-    const event = this.#events - 1;
+    const event = this.#events;
     this.violations.push({ ...finding, checker, atUs: this.#world.nowUs, event });
   }
 
