@@ -219,6 +219,7 @@ function resultOf(world: Simulation, recorder: Recorder): Result {
     ),
     virtualUs: world.nowUs,
     messageFaults: world.network.drawnFaults,
+    crash: world.failure?.site,
     ...(world.failure !== undefined && { failure: failureText(world.failure) }),
   };
 }

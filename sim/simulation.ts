@@ -7,8 +7,9 @@ import { type KeyedHash, keyedHash } from '../core/crdt/digest.ts';
 import type { Schema } from '../core/crdt/schema.ts';
 import type { BuiltList, CrlOrder } from '../core/host/ports.ts';
 import { assert } from '../core/lib/assert.ts';
-import { type Command, SCHEMA } from '../core/modules.ts';
+import { type Command, type Input, SCHEMA } from '../core/modules.ts';
 import { type CrlEntry, CrlScan } from '../core/revocation/crl-entries.ts';
+import type { CrashSite } from './check/verdict.ts';
 import { MS, NodeClock, SECOND } from './lib/clock.ts';
 import type { SimCrypto } from './lib/crypto.ts';
 import { Draws, stream } from './lib/prng.ts';
@@ -16,6 +17,7 @@ import { Queue, type Timer } from './lib/queue.ts';
 import { isByzantine, isJoiner } from './plan/members.ts';
 import type { Options } from './plan/options.ts';
 import { CLIENTS, clientEndpoint } from './plan/plan.ts';
+import { crashInput } from './trace/failure.ts';
 import type { Recorder } from './trace/recorder.ts';
 import { fillArchive } from './world/archive.ts';
 import { BASE_URL, policyOf } from './world/build.ts';
@@ -58,7 +60,12 @@ export class Simulation implements World, Environment {
   phase: Phase = 'safety';
   /** Set if the core threw. */
   failure:
-    | { readonly node: number; readonly occasion: string; readonly error: unknown }
+    | {
+        readonly node: number;
+        readonly occasion: string;
+        readonly error: unknown;
+        readonly site: CrashSite;
+      }
     | undefined;
   #actors: readonly Actor[] = [];
   readonly #recorder: Recorder;
@@ -237,8 +244,9 @@ export class Simulation implements World, Environment {
     return { der: this.crypto.buildCrl({ ...order, revoked }), unnoted: scan.unnoted };
   }
 
-  broken(node: number, occasion: string, error: unknown): void {
-    this.failure ??= { node, occasion, error };
+  broken(node: number, input: Input | undefined, error: unknown): void {
+    const site = { node, atUs: this.nowUs, event: this.#recorder.events, ...crashInput(input) };
+    this.failure ??= { node, occasion: input?.kind ?? 'boot', error, site };
   }
 
   died(node: number, downUs: number): void {

@@ -17,6 +17,13 @@ export const EXIT_CODES: { readonly [V in Verdict]: number } = {
   liveness: 4,
 };
 
+/** Where the core threw. */
+export interface CrashSite extends Pick<Violation, 'atUs' | 'event' | 'record'> {
+  readonly node: number;
+  /** The node's latest input, as in `--trace`. */
+  readonly input: string;
+}
+
 export interface Result {
   readonly verdict: Verdict;
   readonly violations: readonly Violation[];
@@ -34,4 +41,5 @@ export interface Result {
   readonly messageFaults?: readonly MessageDecision[] | undefined;
   /** The message and stack, if the core threw. */
   readonly failure?: string;
+  readonly crash?: CrashSite | undefined;
 }

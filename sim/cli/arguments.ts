@@ -34,6 +34,7 @@ const MAX_JOBS = 256;
 const BARE = [
   'check',
   'trace',
+  'verbose',
   'shrink',
   'mutants',
   'exhaustive',
@@ -65,6 +66,7 @@ const WAYS = [
   ['--jobs 4', 'Use 4 cores for --seeds, --mutants or --exhaustive. Default: 1.'],
   ['--check', 'Run each seed twice and report the first difference.'],
   ['--trace', 'Print one line per event.'],
+  ['--verbose', 'Also print every option, count, coverage mark and violation.'],
   ['--plan', "Print the seed's faults and client actions without running them."],
   ['--max-events 5000', 'Stop after 5000 events.'],
   ['--html FILE', 'Save the run as a space-time diagram.'],

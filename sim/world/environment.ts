@@ -6,7 +6,7 @@ import type { Akamu } from '../../core/contract/akamu.ts';
 import type { IssueAnswer, IssueRequest } from '../../core/contract/issuance.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import type { BuiltList, CrlOrder } from '../../core/host/ports.ts';
-import type { Command } from '../../core/modules.ts';
+import type { Command, Input } from '../../core/modules.ts';
 import type { Node as Runtime } from '../../core/runtime/node.ts';
 import type { Registry } from '../../core/runtime/registry.ts';
 import type { Draws } from '../lib/prng.ts';
@@ -40,7 +40,7 @@ export interface Environment {
   mark(name: string, node: number): void;
   buildCrl(node: number, order: CrlOrder): BuiltList;
   /** Reports that the core threw, which is a bug. */
-  broken(node: number, occasion: string, error: unknown): void;
+  broken(node: number, input: Input | undefined, error: unknown): void;
   /** A process has ended. It restarts after `downUs`, or after a default delay if that is 0. */
   died(node: number, downUs: number): void;
 }

@@ -7,6 +7,7 @@ import type { Policy } from '../../core/contract/policy.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Now } from '../../core/lib/time.ts';
+import type { Input } from '../../core/modules.ts';
 import type { Boundary } from '../../core/runtime/executor.ts';
 import type { NodeClock } from '../lib/clock.ts';
 import type { CrashDecision } from '../plan/plan.ts';
@@ -176,12 +177,12 @@ export class Machine implements NodeView, Platform {
   }
 
   /** A disk failure is a fault that the node must survive. Any other error is a bug. */
-  failed(error: unknown, occasion: string): void {
+  failed(error: unknown, input: Input | undefined): void {
     if (error === DISK_FAILURE) {
       this.diskFails = false;
       this.#die({ kind: 'stop', reason: DISK_FAILURE.message });
     } else {
-      this.#env.broken(this.index, occasion, error);
+      this.#env.broken(this.index, input, error);
       this.#end();
     }
   }

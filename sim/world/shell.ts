@@ -44,7 +44,7 @@ export interface Platform extends Hardware {
   /** The machine may crash the process here. */
   reached(boundary: Boundary): void;
   /** The process has stopped itself, after an input of the kind `occasion`. */
-  failed(error: unknown, occasion: string): void;
+  failed(error: unknown, input: Input | undefined): void;
 }
 
 /** Checkers match an effect in a step with the same object when it becomes visible. */
@@ -61,12 +61,12 @@ export class Process {
   readonly #rotation: Rotation<NodeKeys>;
   /** While the process is paused: the events that it handles when it resumes. */
   #missed: (() => void)[] | undefined;
-  #lastInput = 'boot';
+  #lastInput: Input | undefined;
 
   constructor(env: Environment, machine: Platform, node: StateMachine<Input, Effect>) {
     const { index, boot } = machine;
     const step = (now: Now, input: Input): readonly Effect[] => {
-      this.#lastInput = input.kind;
+      this.#lastInput = input;
       const effects = node.step(now, input);
       env.observe({
         kind: 'step',
