@@ -105,6 +105,7 @@ test('a crash of the core is reported with its event, node, input and record', (
   const printed = reportOf(THROWING);
   assertFits(printed, 'crash');
   assert.match(printed.text, /^Violated +the core never throws\nEvent +\d+ 0:00:/m);
+  assert.not.match(printed.text, 'reset #', 'the event comes before the crash, not after it');
   const [, node, order] = /^Node +(n\d)\nRecord +order\/(\S+)$/m.exec(printed.text)!;
   const flat = printed.text.replace(/\s+/g, ' ');
   assert.match(

@@ -67,7 +67,14 @@ export class Process {
     const { index, boot } = machine;
     const step = (now: Now, input: Input): readonly Effect[] => {
       this.#lastInput = input;
-      const effects = node.step(now, input);
+      let effects: readonly Effect[];
+      try {
+        effects = node.step(now, input);
+      } catch (error) {
+        // Report it at this event, before the host resets its connections.
+        env.broken(index, input, error);
+        throw error;
+      }
       env.observe({
         kind: 'step',
         atUs: env.queue.nowUs,
