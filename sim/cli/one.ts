@@ -7,31 +7,22 @@ import { optionsText } from '../plan/options.ts';
 import type { Plan } from '../plan/plan.ts';
 import { describeDecision } from '../plan/text.ts';
 import { defaultPlan } from '../registry.ts';
-import { failureLines, RecentEvents } from '../report/failure-report.ts';
+import { failureLines } from '../report/failure-report.ts';
 import { bulletRow, row } from '../report/layout.ts';
-import { Story } from '../report/story.ts';
 import { run, type Setup } from '../run.ts';
 import { checkDeterminism } from '../trace/compare.ts';
-import { DiagramBuilder } from '../trace/diagram.ts';
 import { failuresOf } from '../trace/failure.ts';
-import { lineOf, TRACE_LEGEND, timeText } from '../trace/line.ts';
-import type { TraceSink } from '../trace/recorder.ts';
+import { timeText } from '../trace/line.ts';
 import { debugLines, replayLines } from './command-lines.ts';
-import { writePage } from './page.ts';
 import { setupOf } from './registry.ts';
 import { revisionText } from './revision.ts';
 import type { Command, Session } from './session.ts';
+import { type Execute, watch } from './watch.ts';
 
 /** Exit code when two runs of one plan differ. */
 export const NOT_DETERMINISTIC = 5;
 /** The lines of a standard terminal. */
 const SCREEN_LINES = 24;
-
-/** Runs a plan. `notes` are lines to print just before the trace hash. */
-export type Execute = (setup: Setup) => {
-  readonly result: Result;
-  readonly notes?: readonly string[];
-};
 
 export const runOne: Command = (session) => {
   const { values, flags, overrides, workload } = session.arguments;
@@ -65,27 +56,15 @@ export function runAndReport(
   const { values, flags } = session.arguments;
   const maxEvents = Number(values['max-events'] ?? Number.POSITIVE_INFINITY);
   const setup = { ...setupOf(plan), maxEvents };
-  const [story, recent] = [new Story(plan), new RecentEvents()];
-  const diagram = values.html === undefined ? undefined : new DiagramBuilder(plan);
-  const sinks = [story.sink, recent.sink, ...(diagram === undefined ? [] : [diagram.sink])];
-  if (flags.has('trace')) {
-    for (const line of TRACE_LEGEND) session.print(line);
-    sinks.push((seen, index) => session.print(lineOf(seen, index)));
-  }
-  const startMs = performance.now();
-  const { result, notes = [] } = execute({ ...setup, traceSink: together(sinks) });
-  const hostMs = performance.now() - startMs;
-  const rerun: Rerun = (traceSink, limit = maxEvents) => {
-    execute({ ...setup, traceSink, maxEvents: limit });
-  };
-  if (diagram !== undefined) saveDiagram(values.html!, plan, result, diagram, rerun);
+  const { result, notes, story, traceLines, hostMs } = watch(session, plan, setup, execute);
+  const failures = failuresOf(result);
   const isWhole = values['max-events'] === undefined;
   const divergence = flags.has('check') ? check(plan, result, isWhole) : undefined;
 
   const checkers = checkerNames(plan, setup);
   const [head, replay] = [headline(plan), replayLines(session)];
   const closing = [
-    ...(diagram === undefined ? [] : row('Diagram', `saved to ${values.html}`)),
+    ...(values.html === undefined ? [] : row('Diagram', `saved to ${values.html}`)),
     ...(flags.has('check') ? determinismLines(divergence) : []),
     ...notes,
     `trace hash ${result.traceHash}`,
@@ -97,7 +76,12 @@ export function runAndReport(
     ...head,
     ...story.lines(ending, SCREEN_LINES - head.length - replay.length - closing.length),
     ...replay,
-    ...reportLines(session, result, recent, rerun),
+    ...failureLines(
+      failures,
+      (event) => traceLines.get(event) ?? String(event),
+      flags.has('verbose'),
+    ),
+    ...(failures.length === 0 ? [] : debugLines(session, failures[0]!.event, result.events)),
     ...closing,
   ];
   for (const line of lines) session.print(line);
@@ -118,53 +102,6 @@ export function check(plan: Plan, result: Result, isWhole = true): readonly stri
   if (again.divergence !== undefined) return again.divergence;
   if (!isWhole) return undefined;
   return [`the trace hashes were ${result.traceHash}, ${second}, and twice ${again.hash}`];
-}
-
-type Rerun = (sink: TraceSink, maxEvents?: number) => void;
-
-function together(sinks: readonly TraceSink[]): TraceSink {
-  return (seen, index, hash) => {
-    for (const sink of sinks) sink(seen, index, hash);
-  };
-}
-
-/** A diagram cannot hold all of a long run, so a late failure needs a second run to draw it. */
-function saveDiagram(
-  file: string,
-  plan: Plan,
-  result: Result,
-  first: DiagramBuilder,
-  rerun: Rerun,
-): void {
-  const event = failuresOf(result)[0]?.event;
-  const builder =
-    event === undefined || first.covers(event) ? first : new DiagramBuilder(plan, event);
-  if (builder !== first) rerun(builder.sink);
-  writePage(file, builder.finish(result));
-}
-
-function reportLines(
-  session: Session,
-  result: Result,
-  recent: RecentEvents,
-  rerun: Rerun,
-): readonly string[] {
-  const failures = failuresOf(result);
-  if (failures.length === 0) return [];
-  const isVerbose = session.arguments.flags.has('verbose');
-  const wanted = (isVerbose ? failures : failures.slice(0, 1)).map(({ event }) => event);
-  const lines = new Map(wanted.map((event) => [event, recent.line(event)]));
-  const missing = wanted.filter((event) => lines.get(event) === undefined);
-  if (missing.length > 0) {
-    const collect: TraceSink = (seen, index) => {
-      if (lines.has(index + 1)) lines.set(index + 1, lineOf(seen, index));
-    };
-    rerun(collect, Math.max(...missing));
-  }
-  return [
-    ...failureLines(failures, (event) => lines.get(event) ?? String(event), isVerbose),
-    ...debugLines(session, failures[0]!.event, result.events),
-  ];
 }
 
 /** The checkers that apply to this plan. `situations` only counts coverage marks. */

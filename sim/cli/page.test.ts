@@ -6,11 +6,13 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import * as assert from 'uvu/assert';
 import { type Chromium, suiteInChromium } from '../../server/console/testing/chromium.ts';
+import { SECOND } from '../lib/clock.ts';
 import { RunningHash } from '../lib/hash.ts';
 import { MUTANTS } from '../mutants/all.ts';
 import { quiet } from '../plan/options.ts';
-import { type Execute, runAndReport } from './one.ts';
+import { runAndReport } from './one.ts';
 import { printedBy, reportOf } from './testing/session.ts';
+import type { Execute } from './watch.ts';
 
 const EVENTS = 1_000_000;
 const FAILING = 700_002;
@@ -26,12 +28,18 @@ const longRun: Execute = ({ traceSink, maxEvents = EVENTS }) => {
       to: 1,
       content: { kind: 'hangup', call: 1 },
     } as const;
-    traceSink!({ kind: index % 2 === 0 ? 'sent' : 'delivered', atUs: index, message }, index, hash);
+    traceSink!(
+      { kind: index % 2 === 0 ? 'sent' : 'delivered', atUs: index * SECOND, message },
+      index,
+      hash,
+    );
   }
   const found = { promise: 'planted', checker: 'test', nodes: [1], record: 'order/a1' };
-  const violations = [{ ...found, explanation: [], atUs: FAILING - 1, event: FAILING }];
+  const violations = [{ ...found, explanation: [], atUs: (FAILING - 1) * SECOND, event: FAILING }];
   const empty = { counts: {}, marks: {}, figures: {}, traceHash: hash.hex() };
-  return { result: { verdict: 'safety', violations, events, virtualUs: events, ...empty } };
+  return {
+    result: { verdict: 'safety', violations, events, virtualUs: events * SECOND, ...empty },
+  };
 };
 
 suiteInChromium('the diagram', (test, start) => {
@@ -65,7 +73,10 @@ suiteInChromium('the diagram', (test, start) => {
     const file = join(directory, 'long.html');
     const plan = { seed: 1, options: quiet({ nodes: 2, clients: 0 }), decisions: [] };
     const { text } = printedBy(['--html', file], (session) => runAndReport(session, plan, longRun));
-    assert.match(text, /^Event +700002 \S+ n1 delivered m350000 .*\nNode +n1\nRecord +order\/a1$/m);
+    assert.match(
+      text,
+      /^Event +700002 194:26:41.000000 n1 delivered m350000 .*\nNode +n1\nRecord +order\/a1$/m,
+    );
     assert.match(await selectedIn(file), /event 700002\s.*m350000 /s);
   });
 }).run();

@@ -117,7 +117,7 @@ function line(
   what: string,
   details: string,
 ): string {
-  const head = number.padStart(COLUMNS.number) + time.padStart(COLUMNS.time);
+  const head = `${number.padStart(COLUMNS.number)} ${time.padStart(COLUMNS.time - 1)}`;
   const cells = `${who.padEnd(COLUMNS.who)}${kind.padEnd(COLUMNS.kind)}`;
   const shortWhat = details === '' ? what : cut(what, COLUMNS.what - 1).padEnd(COLUMNS.what);
   return cut(`${head}  ${cells} ${shortWhat}${details}`, MAX_WIDTH).trimEnd();

@@ -1,0 +1,60 @@
+// Runs a plan with everything attached that a report needs, prints `--trace` and saves `--html`.
+
+import type { Result } from '../check/verdict.ts';
+import type { Plan } from '../plan/plan.ts';
+import { RecentEvents } from '../report/failure-report.ts';
+import { Story } from '../report/story.ts';
+import type { Setup } from '../run.ts';
+import { DiagramBuilder } from '../trace/diagram.ts';
+import { failuresOf } from '../trace/failure.ts';
+import { lineOf, TRACE_LEGEND } from '../trace/line.ts';
+import type { TraceSink } from '../trace/recorder.ts';
+import { writePage } from './page.ts';
+import type { Session } from './session.ts';
+
+/** Runs a plan. `notes` are lines to print just before the trace hash. */
+export type Execute = (setup: Setup) => {
+  readonly result: Result;
+  readonly notes?: readonly string[];
+};
+
+export interface Watched extends Required<ReturnType<Execute>> {
+  readonly story: Story;
+  /** The trace line of each failure, by its event number. */
+  readonly traceLines: ReadonlyMap<number, string | undefined>;
+  readonly hostMs: number;
+}
+
+export function watch(session: Session, plan: Plan, setup: Setup, execute: Execute): Watched {
+  const { values, flags } = session.arguments;
+  const [story, recent] = [new Story(plan), new RecentEvents()];
+  const diagram = values.html === undefined ? undefined : new DiagramBuilder(plan);
+  const sinks = [story.sink, recent.sink, ...(diagram === undefined ? [] : [diagram.sink])];
+  if (flags.has('trace')) {
+    for (const line of TRACE_LEGEND) session.print(line);
+    sinks.push((seen, index) => session.print(lineOf(seen, index)));
+  }
+  const startMs = performance.now();
+  const { result, notes = [] } = execute({ ...setup, traceSink: together(sinks) });
+  const hostMs = performance.now() - startMs;
+  const events = failuresOf(result).map(({ event }) => event);
+  const traceLines = new Map(events.map((event) => [event, recent.line(event)]));
+  // Neither a diagram nor the recent events hold all of a long run, so a report may need a second.
+  const isDrawn = diagram === undefined || diagram.covers(events[0] ?? 1);
+  const focused = isDrawn ? undefined : new DiagramBuilder(plan, events[0]);
+  if (focused !== undefined || [...traceLines.values()].includes(undefined)) {
+    const collect: TraceSink = (seen, index, hash) => {
+      if (traceLines.has(index + 1)) traceLines.set(index + 1, lineOf(seen, index));
+      focused?.sink(seen, index, hash);
+    };
+    execute({ ...setup, traceSink: collect, ...(isDrawn && { maxEvents: events.at(-1)! }) });
+  }
+  if (diagram !== undefined) writePage(values.html!, (focused ?? diagram).finish(result));
+  return { result, notes, story, traceLines, hostMs };
+}
+
+function together(sinks: readonly TraceSink[]): TraceSink {
+  return (seen, index, hash) => {
+    for (const sink of sinks) sink(seen, index, hash);
+  };
+}
