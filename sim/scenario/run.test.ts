@@ -48,14 +48,14 @@ test('a scenario that breaks a promise it should keep fails, and the other way r
   assert.match(complaint(GOLDEN, broken)!, /expected to pass, but: safety; nothing ever dies/);
   const violating = GOLDEN.replace('expect = "pass"', 'violates = "nothing ever dies"');
   assert.is(complaint(violating, broken), undefined);
-  assert.match(complaint(violating)!, /expected to break "nothing ever dies", but: pass/);
+  assert.match(complaint(violating)!, /expected to violate "nothing ever dies", but: pass/);
 });
 
 test('a scenario must show what it says, in that order', () => {
   const elsewhere = GOLDEN.replace('n0 crash between events', 'n0 crash before a commit');
   assert.match(
     complaint(elsewhere)!,
-    /does not show "n0 crash before a commit"; look with --trace/,
+    /does not show "n0 crash before a commit"; check it with --trace/,
   );
   const turned = GOLDEN.replace(
     '["n0 crash between events", "n0 start boot 2"]',
