@@ -154,10 +154,13 @@ function settle(
   boundUs: number,
   goesOn: () => boolean,
 ): void {
+  let events = 0;
   for (let lookUs = world.nowUs + LOOK_US; goesOn(); lookUs += LOOK_US) {
     while (goesOn() && world.queue.runNext(Math.min(lookUs, boundUs)));
     if (!goesOn()) return;
-    if (lookUs < boundUs && !isSettled(world, recorder)) continue;
+    const isIdle = recorder.events === events;
+    events = recorder.events;
+    if (lookUs < boundUs && (isIdle || !isSettled(world, recorder))) continue;
     for (const { who, reason } of unsettled(world, recorder)) {
       recorder.report(`liveness: ${who}`, {
         promise: 'once all faults are over, everything settles',

@@ -18,7 +18,7 @@ const MIX = ['get', 'get', 'get', 'get', 'put', 'put', 'delete', 'lease'] as con
 /** There are few keys, so that writes conflict. */
 const KEYS = 6;
 /** Operations for each unit of `flowsPerHour`. */
-const OPERATIONS_PER_FLOW = 2;
+const OPERATIONS_PER_FLOW = 8;
 /** A client asks for a lease four times in each TTL, for two TTLs, and then lets it expire. */
 const POLLS_PER_TTL = 4;
 const POLLS = 2 * POLLS_PER_TTL;

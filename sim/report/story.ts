@@ -3,7 +3,9 @@
 
 import type { Result } from '../check/verdict.ts';
 import { MS, SECOND } from '../lib/clock.ts';
+import { LIMIT_NAMES } from '../plan/limits.ts';
 import { isByzantine } from '../plan/members.ts';
+import { type OptionName, optionSpec } from '../plan/options.ts';
 import type { Plan } from '../plan/plan.ts';
 import { failuresOf } from '../trace/failure.ts';
 import type { TraceSink } from '../trace/recorder.ts';
@@ -91,9 +93,14 @@ function clusterOf({ options, workload }: Plan): readonly string[] {
 
 /** The options that shape a run most. `--verbose` prints them all. */
 function settingsOf({ options }: Plan): readonly string[] {
+  const isChanged = (name: OptionName): boolean => options[name] !== optionSpec(name).default;
+  const limits = LIMIT_NAMES.filter(isChanged).length;
+  const tombstoneTtl = roughDuration(options.tombstoneTtlSecs * SECOND);
   return [
     `gossip every ${roughDuration(options.gossipIntervalMs * MS)}`,
     `leases of ${roughDuration(options.ownershipTtlSecs * SECOND)}`,
+    ...(isChanged('tombstoneTtlSecs') ? [`tombstones kept for ${tombstoneTtl}`] : []),
+    ...(limits > 0 ? [`${countText(limits, 'internal limit')} changed`] : []),
     ...(options.skewMs > 0 ? [`clock skew up to ${roughDuration(options.skewMs * MS)}`] : []),
     ...(options.logSecs > 0 ? ['issuance log'] : []),
     ...(options.bindings > 0 ? ['EAB required'] : []),
