@@ -1,8 +1,10 @@
 // Parses the simulator's command line: its flags, and each option of plan/options.ts in kebab-case.
 // Unknown or invalid arguments are errors.
 
+import { wrap } from '../../io/printable.ts';
 import type { Option } from '../../server/cli/command.ts';
-import { definitions } from '../../server/cli/layout.ts';
+import { definitions, WIDTH } from '../../server/cli/layout.ts';
+import { LIMIT_NAMES, LIMIT_OPTIONS } from '../plan/limits.ts';
 import {
   OPTION_NAMES,
   type OptionName,
@@ -88,10 +90,11 @@ const WAYS = [
 
 /** `called` is the command that runs the simulator. */
 export function usageText(called: string): string {
-  const faults = OPTION_NAMES.map((name) => {
+  const faults = OPTION_NAMES.filter((name) => !(name in LIMIT_OPTIONS)).map((name) => {
     const { about, min, max } = optionSpec(name);
     return [`--${kebab(name)} ${min}…${max}`, about] as const;
   });
+  const limits = LIMIT_NAMES.map((name) => `--${kebab(name)}`).join(' ');
   return [
     `Usage: ${called} [OPTIONS]`,
     '',
@@ -102,6 +105,9 @@ export function usageText(called: string): string {
     'end in -ppm are in parts per million, and those in -us are in microseconds.',
     '',
     ...definitions(faults),
+    '',
+    'Internal limits, which core/lib/limits.ts and core/contract/limits.ts explain:',
+    ...wrap(limits, WIDTH - 2).map((line) => `  ${line}`),
     '',
     'Exit codes: 0 pass, 1 usage error, 2 crash, 3 safety failure,',
     '4 liveness failure, 5 nondeterminism.',

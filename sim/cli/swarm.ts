@@ -80,18 +80,17 @@ function printSummary(session: Session, tally: Tally, hostMs: number, count: num
   for (const name of rows) {
     session.print(`${name.padEnd(18)}${String(tally.verdicts.get(name)).padStart(8)}`);
   }
+  session.print(`${'seeds'.padStart(6)}${'times'.padStart(9)}  probe`);
   for (const [name, times] of [...tally.marks].sort(([a], [b]) => (a < b ? -1 : 1))) {
-    session.print(`reached ${name}: ${times} times in ${tally.marked.get(name)} seeds`);
+    const seeds = String(tally.marked.get(name));
+    session.print(`${seeds.padStart(6)}${String(times).padStart(9)}  ${name}`);
   }
   for (const [name, { figure, seed }] of tally.figures) {
     session.print(`${name}: ${figure} (seed ${seed})`);
   }
-  const perSecond = Math.round((tally.events / hostMs) * 1000);
   const hours = (tally.virtualUs / HOUR).toFixed(1);
-  const faster = Math.round(tally.virtualUs / 1000 / hostMs);
   session.print(
-    `${count} seeds in ${(hostMs / 1000).toFixed(1)} s: ${tally.events} events ` +
-      `(${perSecond} a second), ${hours} virtual hours (${faster} times real time)`,
+    `${count} seeds in ${(hostMs / 1000).toFixed(1)} s: ${tally.events} events, ${hours} virtual hours`,
   );
   // A small swarm, or one with overridden options, need not reach every required mark.
   const isWhole =
@@ -101,13 +100,13 @@ function printSummary(session: Session, tally: Tally, hostMs: number, count: num
     (name) => !tally.marks.has(name),
   );
   if (missed.length > 0 && isWhole) {
-    session.print(`never reached: ${missed.join('; ')}`);
+    for (const name of missed) session.print(`never reached: ${name}`);
     if (tally.code === 0) tally.code = EXIT_CODES.safety;
   }
   for (const failure of tally.failures) session.print(failure);
-  session.print(
-    tally.failures.length === 0 ? 'verdict pass' : `verdict: ${tally.failures.length} failed`,
-  );
+  const { length } = tally.failures;
+  if (length > 0) session.print(`verdict: ${length} failed`);
+  else session.print(tally.code === 0 ? 'verdict pass' : 'verdict: a required probe was missed');
 }
 
 function add(map: Map<string, number>, name: string, times: number): void {
