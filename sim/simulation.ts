@@ -28,6 +28,7 @@ import { Machine } from './world/machine.ts';
 import type { Content, Message } from './world/message.ts';
 import { Network } from './world/network.ts';
 import type { Observation, Phase, Reply } from './world/observation.ts';
+import { SustainedClocks } from './world/sustained-clocks.ts';
 import type { Actor, Internet, OpenRequest, World } from './world/world.ts';
 
 const SKEW = stream('clock.skew');
@@ -69,6 +70,7 @@ export class Simulation implements World, Environment {
     | undefined;
   #actors: readonly Actor[] = [];
   readonly #recorder: Recorder;
+  readonly #clocks: SustainedClocks;
   readonly #calls = new Map<number, OpenCall>();
   readonly #commands = new Map<number, (reply: Reply) => void>();
   /** The pending start of each machine. The latest request wins. */
@@ -87,6 +89,7 @@ export class Simulation implements World, Environment {
     this.options = options;
     this.draws = new Draws(seed);
     this.#recorder = recorder;
+    this.#clocks = new SustainedClocks(options.sweepCautionMs);
     this.crypto = parts.crypto;
     this.hash = keyedHash(this.digestKey, this.crypto.primitives.sha256);
     this.build = parts.build;
@@ -102,6 +105,10 @@ export class Simulation implements World, Environment {
 
   get nowUs(): number {
     return this.queue.nowUs;
+  }
+
+  get sustainedMs(): number {
+    return this.#clocks.latestMs;
   }
 
   get cluster(): readonly Machine[] {
@@ -193,6 +200,7 @@ export class Simulation implements World, Environment {
   }
 
   observe(observation: Observation): void {
+    this.#clocks.observe(observation);
     this.#recorder.observe(observation);
   }
 

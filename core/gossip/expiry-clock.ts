@@ -7,19 +7,20 @@ import type { Now } from '../lib/time.ts';
 
 export class ExpiryClock {
   readonly #cautionMs: number;
-  readonly #startMonoMs: number;
-  #samples: readonly Now[] = [];
+  #samples: readonly Now[];
 
-  constructor(cautionMs: number, startMonoMs: number) {
+  constructor(cautionMs: number, start: Now) {
     this.#cautionMs = cautionMs;
-    this.#startMonoMs = startMonoMs;
+    this.#samples = [start];
   }
 
   /** Takes a sample. Returns the earliest time in the window; undefined until one has passed. */
   read(now: Now): number | undefined {
     const sinceMonoMs = now.monoMs - this.#cautionMs;
-    this.#samples = [...this.#samples.filter(({ monoMs }) => monoMs >= sinceMonoMs), now];
-    if (this.#startMonoMs > sinceMonoMs) return undefined;
+    // One sample from before the window stays, or after a long pause `now` would be the only one.
+    const oldest = this.#samples.findLastIndex(({ monoMs }) => monoMs <= sinceMonoMs);
+    this.#samples = [...this.#samples.slice(Math.max(0, oldest)), now];
+    if (oldest < 0) return undefined;
     return Math.min(...this.#samples.map(({ wallMs }) => wallMs));
   }
 }
@@ -36,7 +37,7 @@ export class ClockVotes {
   readonly #votes = new Map<string, Vote>();
   #startMonoMs: number | undefined;
 
-  /** `patienceMs`: a peer that has not been heard from for this long is ignored. */
+  /** A peer that has not been heard from for `timeoutMs` is ignored. */
   constructor(timeoutMs: number) {
     this.#timeoutMs = timeoutMs;
   }

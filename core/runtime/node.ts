@@ -136,7 +136,7 @@ export class Node<A extends App, Command extends Named> {
     this.#trigger('start');
     if (gossip !== undefined) this.#startGossip({ kind: 'load-members' });
     this.#trigger('background');
-    this.#expiryClock = new ExpiryClock(LIMITS.sweepCautionMs, now.monoMs);
+    this.#expiryClock = new ExpiryClock(LIMITS.sweepCautionMs, now);
     this.#sweepMonoMs = now.monoMs + LIMITS.sweepIntervalMs;
   }
 

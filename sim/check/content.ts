@@ -29,10 +29,14 @@ export function lowered(
   return undefined;
 }
 
-/** Whether a record may have been swept by now, in true time. */
-export function mayBeSwept(record: Record, { schema, nowUs }: WorldView): boolean {
-  const expiresMs = schema.expiresMsOf(record);
-  return expiresMs !== undefined && expiresMs + LIMITS.expiredRetentionMs <= trueMs(nowUs);
+/** Whether a record may have been swept by now: in true time, or by a clock that stayed ahead. */
+export function mayBeSwept(record: Record, world: WorldView): boolean {
+  return sweepDueMs(record, world) <= Math.max(trueMs(world.nowUs), world.sustainedMs);
+}
+
+/** When a record's retention ends, Unix ms; infinite if it never expires. */
+export function sweepDueMs(record: Record, { schema }: WorldView): number {
+  return (schema.expiresMsOf(record) ?? Number.POSITIVE_INFINITY) + LIMITS.expiredRetentionMs;
 }
 
 /** True time in Unix milliseconds, without skew or drift. */

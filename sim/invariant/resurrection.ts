@@ -4,7 +4,7 @@
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import type { Checker, Finding } from '../check/checker.ts';
-import { mayBeSwept } from '../check/content.ts';
+import { sweepDueMs, trueMs } from '../check/content.ts';
 import { recordText, storyOf } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -47,7 +47,8 @@ function isBack(
 ): boolean {
   const key = keyText(record);
   if (!gone.has(key) || world.schema.isTombstone(record)) return false;
-  return world.schema.isDeletable(record.kind) ? deleted.has(key) : mayBeSwept(record, world);
+  if (world.schema.isDeletable(record.kind)) return deleted.has(key);
+  return sweepDueMs(record, world) <= trueMs(world.nowUs);
 }
 
 function cameBack(world: WorldView, node: number, record: Record): Finding {

@@ -35,6 +35,7 @@ export class History {
       options: quiet({ nodes, liars, nonceWindow: 64 }),
       seed: 1,
       schema: SCHEMA,
+      sustainedMs: 0,
       get nowUs(): number {
         return told.#atUs;
       },

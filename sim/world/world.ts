@@ -40,6 +40,8 @@ export interface WorldView {
   readonly options: Options;
   readonly seed: number;
   readonly nowUs: number;
+  /** The latest time that some node's clock has been past for long enough to sweep by it, Unix ms. */
+  readonly sustainedMs: number;
   readonly phase: Phase;
   readonly nodes: readonly NodeView[];
   /** The nodes bound by the invariants: not Byzantine, not removed, and not waiting to join. */
