@@ -1,7 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { OPTIONS } from './options.ts';
+import { LIMIT_NAMES } from './limits.ts';
+import { OPTIONS, type Options, refuseOptions } from './options.ts';
 import { resolve } from './resolve.ts';
+import { workloadFor } from './workload.ts';
 
 const BUSY = { clients: 16, flowsPerHour: 240, safetySecs: 1200, exchangeTimeoutMs: 10_000 };
 
@@ -13,6 +15,29 @@ test('a world has as long to settle as fetching everything anew may take in it',
   // 10,240 records on 3,414 pages, each 0.3 s and every second time 10 s more; and that twice.
   assert.is(slow.livenessSecs, 31_915);
   assert.is(resolve(1, { ...slow, livenessSecs: 7 }).livenessSecs, 7);
+});
+
+test('every seed draws valid options', () => {
+  for (let seed = 0; seed < 200; seed++) assert.is(refuseOptions(resolve(seed)), undefined);
+});
+
+test('seeds vary every internal limit, unless buggifyPpm is 0', () => {
+  const varied = (overrides: Partial<Options>): readonly string[] => {
+    const drawn = Array.from({ length: 100 }, (_, seed) => resolve(seed, overrides));
+    return LIMIT_NAMES.filter((name) => drawn.some((one) => one[name] !== OPTIONS[name].default));
+  };
+  assert.equal(varied({}), LIMIT_NAMES);
+  assert.equal(varied({ buggifyPpm: 0 }), ['sweepIntervalMs', 'sweepCautionMs']);
+});
+
+test('a seed that lasts for days gets short TTLs instead if its length is given', () => {
+  assert.ok(resolve(4).safetySecs > 86_400);
+  assert.ok(resolve(4, { safetySecs: 120 }).tombstoneTtlSecs < 120);
+});
+
+test('a seed picks the key-value workload only if the given options allow it', () => {
+  assert.is(workloadFor(1, { nodes: 5 }), 'kv');
+  assert.is(workloadFor(1, { liars: 1 }), 'acme');
 });
 
 test.run();
