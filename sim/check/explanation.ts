@@ -5,6 +5,7 @@
 import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
 import type { DiskView, Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
+import type { Finding } from './checker.ts';
 
 const LINES = 12;
 const MAX_NAMES = 4096;
@@ -19,6 +20,26 @@ export function timeText(atUs: number): string {
 export function storyOf(world: WorldView, id: string, end: string): readonly string[] {
   const found = world.recent((observation) => concerns(observation, id), LINES);
   return [...found.map((observation) => lineOf(observation, id)), end];
+}
+
+/**
+ * The `record` and `explanation` of a finding. For a bare id, the record is the one with that id on
+ * any disk, if there is one.
+ */
+export function about(
+  world: WorldView,
+  subject: RecordKey | string,
+  end: string,
+): Pick<Finding, 'record' | 'explanation'> {
+  const isId = typeof subject === 'string';
+  const explanation = storyOf(world, isId ? subject : subject.id, end);
+  const key = isId ? storedWithId(world, subject) : subject;
+  return key === undefined ? { explanation } : { record: keyText(key), explanation };
+}
+
+function storedWithId({ nodes, schema }: WorldView, id: string): Record | undefined {
+  const found = nodes.flatMap(({ disk }) => schema.kinds.map(({ name }) => disk.get(name, id)));
+  return found.find((record) => record !== undefined);
 }
 
 /** Recent events of a node's process and disk, then `end`. */

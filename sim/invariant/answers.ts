@@ -16,7 +16,7 @@ import { isAct, idOf as subjectOf } from '../actor/operator-acts.ts';
 import { isRecallMatter } from '../actor/recalls.ts';
 import { isTask, type TaskCommand } from '../actor/server-tasks.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
-import { storyOf } from '../check/explanation.ts';
+import { about } from '../check/explanation.ts';
 import { outcomesOf } from '../check/model.ts';
 import { wrongBody, wrongForm } from '../check/model-body.ts';
 import { wrongCommandAnswer } from '../check/model-command.ts';
@@ -188,7 +188,7 @@ function found(world: WorldView, node: number, web: WebRequest, wrong: string): 
   return {
     promise: PROMISE,
     nodes: [node],
-    explanation: storyOf(world, ids[0] ?? web.target, end),
+    ...about(world, ids[0] ?? web.target, end),
   };
 }
 
@@ -200,5 +200,5 @@ function idOf(command: Judged): string {
 function foundOf(world: WorldView, node: number, command: Judged, wrong: string): Finding {
   const id = idOf(command);
   const end = `n${node}: ${command.kind} ${id}: ${wrong}`;
-  return { promise: PROMISE, nodes: [node], explanation: storyOf(world, id, end) };
+  return { promise: PROMISE, nodes: [node], ...about(world, id, end) };
 }

@@ -9,7 +9,7 @@ import type { Record } from '../../core/crdt/record.ts';
 import { formatTime } from '../../core/lib/time.ts';
 import { auditPageIn } from '../../core/object/audit-page.ts';
 import type { Checker } from '../check/checker.ts';
-import { storyOf } from '../check/explanation.ts';
+import { about } from '../check/explanation.ts';
 
 const PROMISE = 'an action and its audit line commit together';
 
@@ -90,7 +90,7 @@ export function auditedActions(): Checker {
           const event = newIn(record).find((each) => !hasLine(effect, each, now.wallMs));
           if (event === undefined) continue;
           const end = `n${node} commits a change to ${record.kind} ${record.id} without "${event}"`;
-          return { promise: PROMISE, nodes: [node], explanation: storyOf(world, record.id, end) };
+          return { promise: PROMISE, nodes: [node], ...about(world, record, end) };
         }
       }
       return undefined;

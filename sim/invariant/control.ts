@@ -11,7 +11,7 @@ import { authorizationSpec, registerMember, storedStatus } from '../../core/obje
 import { factsOf } from '../actor/exchange-facts.ts';
 import { authorizationIn } from '../actor/mail.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
-import { recordText, storyOf } from '../check/explanation.ts';
+import { about, recordText } from '../check/explanation.ts';
 import type { DeviceToken } from '../lib/crypto.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -91,5 +91,5 @@ function wanted(record: Record): string {
 }
 
 function found(world: WorldView, node: number, id: string, end: string): Finding {
-  return { promise: PROMISE, nodes: [node], explanation: storyOf(world, id, end) };
+  return { promise: PROMISE, nodes: [node], ...about(world, id, end) };
 }

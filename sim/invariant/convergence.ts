@@ -12,7 +12,7 @@ import { sameVector } from '../../core/crdt/version-vector.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { mayBeSwept, trueMs } from '../check/content.ts';
-import { recordText, storyOf, vectorOfDisk } from '../check/explanation.ts';
+import { about, recordText, vectorOfDisk } from '../check/explanation.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
 const PROMISE = 'everybody ends up the same';
@@ -89,7 +89,7 @@ function different(world: WorldView, node: NodeView): Finding | undefined {
   const [record, other] = odd;
   const has = other === undefined ? 'the other has nothing' : `the other ${recordText(other)}`;
   const end = `at equal vectors one of n0 and n${node.index} has ${recordText(record)}, ${has}`;
-  return { promise: PROMISE, nodes: [0, node.index], explanation: storyOf(world, record.id, end) };
+  return { promise: PROMISE, nodes: [0, node.index], ...about(world, record, end) };
 }
 
 function oneWay(

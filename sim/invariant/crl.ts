@@ -118,12 +118,12 @@ function orders(
   const creator = creators.get(whole);
   creators.set(whole, node);
   if (creator !== undefined && creator !== node) {
-    const end = `n${node} orders list ${number} of CA ${ca} under the number of one of n${creator}`;
+    const end = `n${node} builds CRL ${number} of CA ${ca}, a number that n${creator} has used`;
     const explanation = nodeHistory(world, node, end);
     return { promise: 'no two lists have one number', nodes: [node, creator], explanation };
   }
   if (number > before) return undefined;
-  const end = `n${node} orders list ${number} of CA ${ca} after list ${before}`;
+  const end = `n${node} builds CRL ${number} of CA ${ca} after CRL ${before}`;
   return {
     promise: 'list numbers only grow',
     nodes: [node],
@@ -203,7 +203,13 @@ function missing(
     if (issuer !== ca || isLongExpired(stored, thisUpdateMs)) continue;
     const end = `n${node}: ${what} lacks ${serial}, whose revocation came before it was ordered`;
     const explanation = nodeHistory(world, node, end);
-    return { promise: 'a list holds every revocation before it', nodes: [node], explanation };
+    const record = `certificate/${serial}`;
+    return {
+      promise: 'a list holds every revocation before it',
+      nodes: [node],
+      record,
+      explanation,
+    };
   }
   return undefined;
 }

@@ -4,7 +4,7 @@
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import type { Checker, Finding } from '../check/checker.ts';
-import { recordText, storyOf } from '../check/explanation.ts';
+import { about, recordText } from '../check/explanation.ts';
 
 export function deletions(): Checker {
   /** By node, the deletable records on its disk. */
@@ -35,8 +35,8 @@ export function deletions(): Checker {
           own.delete(key);
           if (record === undefined || deleted.has(key)) continue;
           const end = `n${node} removes ${recordText(record)}, which was never deleted`;
-          const explanation = storyOf(world, record.id, end);
-          finding ??= { promise: 'only deleted records are removed', nodes: [node], explanation };
+          const promise = 'only deleted records are removed';
+          finding ??= { promise, nodes: [node], ...about(world, record, end) };
         }
       }
       return finding;

@@ -61,9 +61,10 @@ function judge(
     const explanation = nodeHistory(
       world,
       node,
-      `n${node} lets ${operator} in, who is disabled or logged out`,
+      `n${node} admits operator ${operator}, who is disabled or logged out`,
     );
-    finding ??= { promise: 'a disabled operator is refused', nodes: [node], explanation };
+    const record = `operator/${operator}`;
+    finding ??= { promise: 'a disabled operator is refused', nodes: [node], record, explanation };
   }
   return finding;
 }

@@ -6,7 +6,7 @@
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import type { Checker, Finding } from '../check/checker.ts';
-import { originOf, reachOf, recordText, seenOf, storyOf } from '../check/explanation.ts';
+import { about, originOf, reachOf, recordText, seenOf } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
 export function dots(): Checker {
@@ -58,7 +58,7 @@ function reused(
   return {
     promise: 'no dot is used twice',
     nodes: [node],
-    explanation: storyOf(world, record.id, end),
+    ...about(world, record, end),
   };
 }
 
@@ -87,7 +87,7 @@ function uncounted(
   return {
     promise: 'events have no gaps',
     nodes: [node],
-    explanation: storyOf(world, record.id, end),
+    ...about(world, record, end),
   };
 }
 

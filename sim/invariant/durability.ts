@@ -7,7 +7,7 @@
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { lowered, mayBeSwept } from '../check/content.ts';
-import { recordText, storyOf } from '../check/explanation.ts';
+import { about, recordText } from '../check/explanation.ts';
 import type { DiskView, Observation, ObservationKind } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -71,8 +71,8 @@ function goneEarly(
 ): Finding | undefined {
   if (record === undefined || world.schema.isDeletable(record.kind)) return undefined;
   if (mayBeSwept(record, world)) return undefined;
-  const end = `n${node} removes ${recordText(record)} before its time`;
-  return { promise: PROMISE, nodes: [node], explanation: storyOf(world, record.id, end) };
+  const end = `n${node} removes ${recordText(record)} before its retention has ended`;
+  return { promise: PROMISE, nodes: [node], ...about(world, record, end) };
 }
 
 function contentOf(disk: DiskView): Map<string, Record> {
@@ -92,8 +92,8 @@ function lossOf(
   const field = now && lowered(world.schema, record.kind, record.fields, now.fields);
   if (now !== undefined && field === undefined) return undefined;
   const end = now === undefined ? 'it is gone' : `its ${field} is lower: ${recordText(now)}`;
-  const explanation = storyOf(world, record.id, `n${node} had ${recordText(record)}; ${end}`);
-  return { promise: PROMISE, nodes: [node], explanation };
+  const had = `n${node} had ${recordText(record)}`;
+  return { promise: PROMISE, nodes: [node], ...about(world, record, `${had}; ${end}`) };
 }
 
 /** Compares every live node with every record known to be on some disk. */

@@ -15,7 +15,7 @@ import type { Json } from '../../core/lib/json.ts';
 import { bodyOf, headerOf, idOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { lowered } from '../check/content.ts';
-import { nodeHistory, seenOf, storyOf } from '../check/explanation.ts';
+import { about, nodeHistory, seenOf } from '../check/explanation.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -131,7 +131,7 @@ function shows(
     effect.kind === 'respond' ? answerAhead(effect.response, seen) : saidAhead(effect, seen);
   if (ahead === undefined) return undefined;
   const end = `n${node} shows ${ahead.what}, which its disk does not have`;
-  return { promise: PROMISE, nodes: [node], explanation: storyOf(world, ahead.id, end) };
+  return { promise: PROMISE, nodes: [node], ...about(world, ahead.id, end) };
 }
 
 /** The state that a node's output is checked against. */

@@ -71,6 +71,6 @@ function judge(
     return [...vector].every(([origin, seq]) => (own.get(origin) ?? 0) >= seq);
   });
   if (isCovered || others.size === 0) return undefined;
-  const end = `n${node} serves from now on, and knows less than each of the others did when it began`;
+  const end = `n${node} starts to serve, but its vector is behind the one that each peer had when it started`;
   return { promise: PROMISE, nodes: [node], explanation: nodeHistory(world, node, end) };
 }

@@ -25,7 +25,7 @@ export function keyRotation(): Checker {
           node,
           `n${node} announces key ${descriptor.kem} ${error}`,
         );
-        return { promise: PROMISE, nodes: [node], explanation };
+        return { promise: PROMISE, nodes: [node], record: `node/${descriptor.node}`, explanation };
       },
     ),
   };

@@ -9,7 +9,7 @@ import type { RecordKey } from '../../core/crdt/record.ts';
 import { taggedIn, tagOf } from '../../core/object/creator.ts';
 import { factsOf, problemOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
-import { storyOf } from '../check/explanation.ts';
+import { about } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'what a node took with it is not said not to exist';
@@ -99,7 +99,7 @@ function judge(
     // A forwarded response was checked on the node that produced it.
     if (denied === undefined || response.from !== undefined) continue;
     const end = `n${node} says that there is no ${denied.id}, which the silent ${denied.holder} has`;
-    return { promise: PROMISE, nodes: [node], explanation: storyOf(world, denied.id, end) };
+    return { promise: PROMISE, nodes: [node], ...about(world, denied, end) };
   }
   return undefined;
 }

@@ -17,7 +17,7 @@ import { SCHEMA } from '../../core/modules.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CommandAnswers, type Told } from '../check/command-answers.ts';
-import { recordText, storyOf } from '../check/explanation.ts';
+import { about, recordText } from '../check/explanation.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
 const PROMISE = 'nobody takes over work before its lease has lapsed';
@@ -127,8 +127,8 @@ function follow(
   const quietMs = now.monoMs - before.sinceMonoMs;
   const ttlMs = world.options.ownershipTtlSecs * 1000;
   if (before.boot !== boot || quietMs >= ttlMs) return gapMs === undefined ? {} : { gapMs };
-  const end = `n${node} takes over ${recordText(record)} ${quietMs} ms after it saw the lease of ${before.lease.node}, which is good for ${ttlMs} ms`;
-  const finding = { promise: PROMISE, nodes: [node], explanation: storyOf(world, record.id, end) };
+  const end = `n${node} takes over ${recordText(record)} ${quietMs} ms after it saw the lease of ${before.lease.node}, whose TTL is ${ttlMs} ms`;
+  const finding = { promise: PROMISE, nodes: [node], ...about(world, record, end) };
   return gapMs === undefined ? { finding } : { gapMs, finding };
 }
 
@@ -166,8 +166,8 @@ function begun(
   const lease = known.get(keyText({ kind, id }))?.lease;
   if (lease === undefined || lease.epoch === Number.MAX_SAFE_INTEGER) return undefined;
   if (lease.node === world.nodes[node]!.id) return undefined;
-  const end = `n${node} begins to work on ${kind} ${id}, which is for ${lease.node} to do`;
-  return { promise: BEGUN, nodes: [node], explanation: storyOf(world, id, end) };
+  const end = `n${node} starts work on ${kind} ${id}, but ${lease.node} holds the lease`;
+  return { promise: BEGUN, nodes: [node], ...about(world, { kind, id }, end) };
 }
 
 /** Reports a result written by a node that no longer held the lease. */
@@ -182,9 +182,9 @@ function believed(
   if (lease.epoch === Number.MAX_SAFE_INTEGER) return undefined;
   const isOver = monoMs - sinceMonoMs >= world.options.ownershipTtlSecs * 1000;
   if (lease.node === view.id && (boot !== view.boot || !isOver)) return undefined;
-  const whose = lease.node === view.id ? 'its own lease, which is over' : `that of ${lease.node}`;
+  const whose = lease.node === view.id ? 'its own, which has expired' : `that of ${lease.node}`;
   const end = `n${node} writes ${recordText(record)}, but the lease it knows is ${whose}`;
-  return { promise: BELIEVED, nodes: [node], explanation: storyOf(world, record.id, end) };
+  return { promise: BELIEVED, nodes: [node], ...about(world, record, end) };
 }
 
 /** The lease on a record that is being processed, or the lease for singleton jobs. */
@@ -206,12 +206,8 @@ function onDuty(
   const own = world.nodes[node]!.id;
   // Single-node mode needs no lease.
   if (lease === undefined || lease.node === own) return undefined;
-  const explanation = storyOf(
-    world,
-    'duty',
-    `n${node} is on duty, and ${lease.node} has the lease`,
-  );
-  return { promise: BEGUN, nodes: [node], explanation };
+  const end = `n${node} runs the cluster-wide jobs, but ${lease.node} holds the lease`;
+  return { promise: BEGUN, nodes: [node], ...about(world, { kind: 'lease', id: 'duty' }, end) };
 }
 
 /** Whether a record was merged from a peer rather than written locally. */

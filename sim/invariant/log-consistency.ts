@@ -3,11 +3,13 @@
 // Detects: a signed checkpoint that differs from the stored tree; a log that changes. Skipped in
 // runs with real cryptography.
 
+import { keyText } from '../../core/crdt/record.ts';
 import { consistencyProof, isConsistent } from '../../core/issuance-log/proof.ts';
+import { checkpointKey } from '../../core/issuance-log/rows.ts';
 import { equalBytes } from '../../core/lib/bytes.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { nodeHistory } from '../check/explanation.ts';
-import { tilesOn, votesOn } from '../check/log-state.ts';
+import { LOG, tilesOn, votesOn } from '../check/log-state.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -38,9 +40,10 @@ export function logConsistency(): Checker {
       if (last === undefined || size > last.size) longest = { size, hash };
       const isSame = before === undefined || equalBytes(before, hash);
       if (isSame && (last === undefined || agree(world, last, { size, hash }))) return undefined;
-      const end = `n${node} has size ${size} signed, which does not go with size ${last?.size}`;
+      const end = `n${node} signs a checkpoint of size ${size} that is inconsistent with the one of size ${last?.size}`;
       const promise = 'a checkpoint is consistent with every later one';
-      return { promise, nodes: [node], explanation: nodeHistory(world, node, end) };
+      const record = keyText(checkpointKey(LOG));
+      return { promise, nodes: [node], record, explanation: nodeHistory(world, node, end) };
     },
   };
 }

@@ -3,9 +3,11 @@
 // Does not check what auditors see, which follows from this. Allows: with a Byzantine voter, honest
 // nodes may diverge, but each must keep its own entries for as long as its disk lasts.
 
+import { keyText } from '../../core/crdt/record.ts';
+import { batchKey } from '../../core/issuance-log/rows.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { nodeHistory } from '../check/explanation.ts';
-import { batchesIn, batchText } from '../check/log-state.ts';
+import { batchesIn, batchText, LOG } from '../check/log-state.ts';
 
 export function logContent(): Checker {
   /** By log index; with Byzantine nodes, by node and index. */
@@ -28,7 +30,13 @@ export function logContent(): Checker {
         if (before === undefined || before.text === text) continue;
         const end = `n${node} appends ${text} at ${place}, where n${before.node} has ${before.text}`;
         const promise = 'no place of the log has two contents';
-        return { promise, nodes: [before.node, node], explanation: nodeHistory(world, node, end) };
+        const record = keyText(batchKey(LOG, place));
+        return {
+          promise,
+          nodes: [before.node, node],
+          record,
+          explanation: nodeHistory(world, node, end),
+        };
       }
       return undefined;
     },

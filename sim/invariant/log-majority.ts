@@ -2,9 +2,11 @@
 // Detects: a writer that counts votes that were never cast or not yet durable.
 // Misses: later disk loss. Allows: one of two voters, if the other was removed.
 
+import { keyText } from '../../core/crdt/record.ts';
+import { batchKey } from '../../core/issuance-log/rows.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { nodeHistory } from '../check/explanation.ts';
-import { acceptedIn, batchesIn, batchText, type Placed } from '../check/log-state.ts';
+import { acceptedIn, batchesIn, batchText, LOG, type Placed } from '../check/log-state.ts';
 import { policyOf } from '../world/build.ts';
 import type { Observation } from '../world/observation.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
@@ -28,9 +30,10 @@ export function logMajority(): Checker {
       checked += next.batch.entries.length;
       voters = next.batch.voters;
       if (own.length * 2 > all.length || isLeftAlone(world.nodes[node]!, all, own)) continue;
-      const end = `n${node} has size ${size} signed; of ${all.join()} only ${own.join()} had the batch at ${next.place}`;
+      const end = `n${node} signs a log of size ${size}, but of the voters ${all.join()} only ${own.join()} had the batch at ${next.place}`;
       const promise = 'what the log signs is on the disks of a majority';
-      return { promise, nodes: [node], explanation: nodeHistory(world, node, end) };
+      const record = keyText(batchKey(LOG, next.place));
+      return { promise, nodes: [node], record, explanation: nodeHistory(world, node, end) };
     }
     return undefined;
   };

@@ -43,7 +43,7 @@ function judge(
   const isRequest = input.kind === 'request';
   const isCall = isRequest || input.kind === 'sync-request' || input.kind === 'redeem-asked';
   if (status === undefined && !recorded.has(from) && isCall) {
-    return found(world, node, `takes a call of ${from}, who never introduced himself`);
+    return found(world, node, from, `accepts a call from ${from}, which never sent a handshake`);
   }
   const own = originOf(disk);
   const isHeard = effects.some((effect) => {
@@ -51,13 +51,14 @@ function judge(
     return isCall && (effect.kind === 'reply' || effect.kind === 'load');
   });
   if (status !== 'removed' || !isHeard) return undefined;
-  return found(world, node, `listens to ${from}, who was removed`);
+  return found(world, node, from, `accepts a message from ${from}, which was removed`);
 }
 
-function found(world: WorldView, node: number, what: string): Finding {
+function found(world: WorldView, node: number, peer: string, what: string): Finding {
   return {
     promise: PROMISE,
     nodes: [node],
+    record: `node/${peer}`,
     explanation: nodeHistory(world, node, `n${node} ${what}`),
   };
 }

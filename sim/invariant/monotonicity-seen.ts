@@ -13,7 +13,7 @@ import type { CaCommand } from '../actor/operator-acts.ts';
 import { idOf, isAct } from '../actor/operator-acts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CommandAnswers, type Told } from '../check/command-answers.ts';
-import { storyOf } from '../check/explanation.ts';
+import { about } from '../check/explanation.ts';
 import { hidesStatus, type Shown, shownBy } from '../check/seen.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -126,8 +126,8 @@ function doneAgain(
   const isAgain = did.has(whole) && bodyOf(response)['changed'] === true;
   did.add(act).add(whole);
   if (!isAgain) return undefined;
-  const end = `n${node} has done ${act} once more, but it had told so before`;
-  return { promise: 'nothing goes back', nodes: [node], explanation: storyOf(world, id, end) };
+  const end = `n${node} reports ${act} as a change, but had already acknowledged it`;
+  return { promise: 'nothing goes back', nodes: [node], ...about(world, id, end) };
 }
 
 function leastOf(
@@ -160,6 +160,6 @@ function judge(world: WorldView, node: number, least: Least, shown: Shown): Find
   return {
     promise: 'nothing goes back',
     nodes: [node],
-    explanation: storyOf(world, shown.id, end),
+    ...about(world, shown.id, end),
   };
 }

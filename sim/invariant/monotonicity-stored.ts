@@ -6,7 +6,7 @@
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { lowered } from '../check/content.ts';
-import { recordText, storyOf } from '../check/explanation.ts';
+import { about, recordText } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'nothing goes back';
@@ -55,10 +55,10 @@ function steppedBack(
   field: string,
 ): Finding {
   const end = `n${node}: ${field} of ${recordText(before)} went back in ${recordText(after)}`;
-  return { promise: PROMISE, nodes: [node], explanation: storyOf(world, after.id, end) };
+  return { promise: PROMISE, nodes: [node], ...about(world, after, end) };
 }
 
 function undone(world: WorldView, node: number, record: Record): Finding {
   const end = `n${node} stores ${recordText(record)} and forgets it in the same commit`;
-  return { promise: PROMISE, nodes: [node], explanation: storyOf(world, record.id, end) };
+  return { promise: PROMISE, nodes: [node], ...about(world, record, end) };
 }

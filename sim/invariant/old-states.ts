@@ -6,7 +6,7 @@
 
 import { factsOf, headerOf, problemOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
-import { storyOf } from '../check/explanation.ts';
+import { about } from '../check/explanation.ts';
 import { hidesStatus, shownBy } from '../check/seen.ts';
 import { HOUR } from '../lib/clock.ts';
 import type { OptionName, Options } from '../plan/options.ts';
@@ -127,11 +127,11 @@ function judge(
   }
   if (atUs < ROUNDS * world.options.gossipIntervalMs * MS) return undefined;
   const wrong = (what: string): Finding => {
-    const end = `n${node} ${what}, and nothing is wrong with the cluster`;
+    const end = `n${node} ${what}, although the cluster is healthy`;
     return {
       promise: PROMISE,
       nodes: [node],
-      explanation: storyOf(world, object.split('/')[1]!, end),
+      ...about(world, object.split('/')[1]!, end),
     };
   };
   if (problemOf(response) === 'badNonce' && isFirstUse) return wrong('refuses a good nonce');

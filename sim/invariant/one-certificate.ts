@@ -12,7 +12,7 @@ import type { Json } from '../../core/lib/json.ts';
 import { certificateSpec } from '../../core/object/records.ts';
 import { bodyOf, idOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding } from '../check/checker.ts';
-import { storyOf } from '../check/explanation.ts';
+import { about } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'one order, one certificate';
@@ -91,9 +91,13 @@ function asks(
   if (before === undefined) asked.set(key, { request, node });
   if (before === undefined || sameJson(plain(before.request), plain(request))) return undefined;
   const end =
-    `n${before.node} had it made for ${periodOf(before.request)}, ` +
+    `n${before.node} issued it for ${periodOf(before.request)}, ` +
     `n${node} for ${periodOf(request)}`;
-  return { promise: PROMISE, nodes: [before.node, node], explanation: storyOf(world, order, end) };
+  return {
+    promise: PROMISE,
+    nodes: [before.node, node],
+    ...about(world, { kind: 'order', id: order }, end),
+  };
 }
 
 function makes(
@@ -119,7 +123,7 @@ function makes(
   return {
     promise: PROMISE,
     nodes: [before.node, node],
-    explanation: storyOf(world, record.id, end),
+    ...about(world, record, end),
   };
 }
 
@@ -136,7 +140,11 @@ function tells(
   if (before === undefined) told.set(order, { serial, node });
   if (before === undefined || before.serial === serial || contested.has(order)) return undefined;
   const end = `n${before.node} showed certificate ${before.serial}, n${node} shows ${serial}`;
-  return { promise: PROMISE, nodes: [before.node, node], explanation: storyOf(world, order, end) };
+  return {
+    promise: PROMISE,
+    nodes: [before.node, node],
+    ...about(world, { kind: 'order', id: order }, end),
+  };
 }
 
 /** Drops everything that is no longer on any disk. */

@@ -9,7 +9,7 @@ import { sameJson } from '../../core/crdt/canonical.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { bodyOf, factsOf, idOf, problemOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
-import { storyOf } from '../check/explanation.ts';
+import { about } from '../check/explanation.ts';
 import { shownBy } from '../check/seen.ts';
 import { HOUR } from '../lib/clock.ts';
 import type { WorldView } from '../world/world.ts';
@@ -143,8 +143,8 @@ function wrongAnswer(
   const isUnknown = response.status === 404 && response.route !== 'challenge';
   const isNobody = isOwn && problemOf(response) === 'accountDoesNotExist';
   if (isKnown && (isUnknown || isNobody)) {
-    const end = `n${node} had told of ${object} and answers ${response.status} now`;
-    return { promise: PROMISE, nodes: [node], explanation: storyOf(world, id, end) };
+    const end = `n${node} acknowledged ${object} earlier, but now responds with ${response.status}`;
+    return { promise: PROMISE, nodes: [node], ...about(world, id, end) };
   }
   // A write concurrent with this read may have been applied first.
   const isSettled = contact !== undefined && told.contacts.get(id) === contact;
@@ -154,8 +154,8 @@ function wrongAnswer(
   const mayMove = world.options.sticky === 0 || world.options.removals > 0;
   if (sameJson(now, contact) || mayMove) return undefined;
   const [before, shown] = [JSON.stringify(contact), JSON.stringify(now)];
-  const end = `n${node} had told of contacts ${before}, not ${shown}`;
-  return { promise: PROMISE, nodes: [node], explanation: storyOf(world, id, end) };
+  const end = `n${node} acknowledged the contacts ${before}, but returns ${shown}`;
+  return { promise: PROMISE, nodes: [node], ...about(world, id, end) };
 }
 
 function remember(

@@ -6,7 +6,7 @@
 
 import { factsOf, problemOf } from '../actor/exchange-facts.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
-import { storyOf } from '../check/explanation.ts';
+import { about } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'nobody is refused for want of what a peer would have told';
@@ -75,7 +75,7 @@ function follow(
     const [holder] = [...lacking.holders].filter((name) => !silent.has(name));
     if (!isRefused || holder === undefined) continue;
     const end = `n${node} says that there is no ${lacking.id}, and did not ask ${holder}, who has it`;
-    finding ??= { promise: PROMISE, nodes: [node], explanation: storyOf(world, lacking.id, end) };
+    finding ??= { promise: PROMISE, nodes: [node], ...about(world, lacking.id, end) };
   }
   return finding;
 }

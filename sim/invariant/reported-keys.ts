@@ -5,7 +5,7 @@
 import type { Record } from '../../core/crdt/record.ts';
 import { certificateSpec } from '../../core/object/records.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
-import { originOf, recordText, storyOf } from '../check/explanation.ts';
+import { about, originOf, recordText } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
 /** The ids that one process knows. */
@@ -38,11 +38,10 @@ function judge(
     const isNew = isMade(record) && !known.certificates.has(record.id) && record.dot.origin === own;
     if (isNew && known.reported.has(certificateSpec(record).spkiHash)) {
       const end = `n${node} makes ${recordText(record)} for a key that was reported`;
-      const explanation = storyOf(world, record.id, end);
       finding ??= {
         promise: 'a reported key is certified never again',
         nodes: [node],
-        explanation,
+        ...about(world, record, end),
       };
     }
     note(known, record);

@@ -5,7 +5,7 @@
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { sweepDueMs, trueMs } from '../check/content.ts';
-import { recordText, storyOf } from '../check/explanation.ts';
+import { about, recordText } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
 export function resurrection(): Checker {
@@ -53,6 +53,9 @@ function isBack(
 
 function cameBack(world: WorldView, node: number, record: Record): Finding {
   const end = `n${node} had removed it and stores ${recordText(record)}`;
-  const explanation = storyOf(world, record.id, end);
-  return { promise: 'what is removed never comes back', nodes: [node], explanation };
+  return {
+    promise: 'what is removed never comes back',
+    nodes: [node],
+    ...about(world, record, end),
+  };
 }

@@ -5,7 +5,7 @@
 import { valueOf } from '../../core/crdt/lattice.ts';
 import { caOf, type OrderSpec } from '../../core/object/records.ts';
 import type { Checker } from '../check/checker.ts';
-import { storyOf } from '../check/explanation.ts';
+import { about } from '../check/explanation.ts';
 import { EPOCH_MS } from '../lib/clock.ts';
 import { ROLLOVER_CHECK_MS, SUCCESSOR } from '../world/rollover.ts';
 
@@ -32,7 +32,7 @@ export function rollover(): Checker {
         const isLate = ca === 'default' && activeMs > 2 * ROLLOVER_CHECK_MS;
         if (!isEarly && !isLate) continue;
         const end = `order ${id} names CA ${ca}, ${activeMs} ms after the successor is due`;
-        return { promise: PROMISE, nodes: [seen.node], explanation: storyOf(world, id, end) };
+        return { promise: PROMISE, nodes: [seen.node], ...about(world, { kind, id }, end) };
       }
       return undefined;
     },

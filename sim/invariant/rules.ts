@@ -13,7 +13,7 @@ import type { Now } from '../../core/lib/time.ts';
 import { authorizationSpec, orderSpec, registerMember } from '../../core/object/records.ts';
 import { factsOf, problemOf } from '../actor/exchange-facts.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
-import { originOf, recordText, storyOf } from '../check/explanation.ts';
+import { about, originOf, recordText } from '../check/explanation.ts';
 import { isClosedNow, mayOrder } from '../check/model-rules.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -206,5 +206,5 @@ function since(times: readonly number[] | undefined, fromMs: number): number {
 
 function found(world: WorldView, node: number, id: string, end: string): Finding {
   const promise = 'the rules for accounts are kept on every node';
-  return { promise, nodes: [node], explanation: storyOf(world, id, end) };
+  return { promise, nodes: [node], ...about(world, id, end) };
 }

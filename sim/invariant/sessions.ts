@@ -9,7 +9,7 @@ import type { Record } from '../../core/crdt/record.ts';
 import { factsOf, headerOf, problemOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { lowered, mayBeSwept } from '../check/content.ts';
-import { originOf, recordText, storyOf } from '../check/explanation.ts';
+import { about, originOf, recordText } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'whoever takes a nonce knows what came with it';
@@ -116,12 +116,12 @@ function judge(
       lowered(world.schema, record.kind, record.fields, held.fields) === undefined
     )
       continue;
-    const has = held === undefined ? 'nothing of it' : recordText(held);
-    const end = `n${node} takes a nonce that n${came.node} gave with ${recordText(record)}, and has ${has}`;
+    const has = held === undefined ? 'no such record' : recordText(held);
+    const end = `n${node} accepts a nonce that n${came.node} issued with ${recordText(record)}, and has ${has}`;
     return {
       promise: PROMISE,
       nodes: [node, came.node],
-      explanation: storyOf(world, record.id, end),
+      ...about(world, record, end),
     };
   }
   return undefined;

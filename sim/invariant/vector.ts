@@ -7,7 +7,7 @@
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { lowered, mayBeSwept } from '../check/content.ts';
-import { recordText, storyOf, timeText, vectorOfDisk } from '../check/explanation.ts';
+import { about, recordText, timeText, vectorOfDisk } from '../check/explanation.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -82,8 +82,7 @@ function uncovered(
     const when = timeText(world.nowUs);
     const covers = `${when} n${node} says it has seen ${origin} up to ${through}`;
     const end = `${covers}, with ${recordText(event)}; ${has}`;
-    const explanation = storyOf(world, event.id, end);
-    return { promise: 'what a vector covers is held', nodes: [node], explanation };
+    return { promise: 'what a vector covers is held', nodes: [node], ...about(world, event, end) };
   }
   return undefined;
 }

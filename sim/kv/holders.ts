@@ -50,6 +50,7 @@ export function kvHolders(): Checker {
       return {
         promise: 'two nodes do not keep holding one lease',
         nodes: [last.node, node],
+        record: `lease/kv/${key}`,
         explanation,
       };
     },
