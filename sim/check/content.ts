@@ -1,6 +1,6 @@
 // Record predicates that checkers share: whether one version is at least another, and whether a
 // record may have been swept.
-// Invariant: versions are compared by the lattice order, independently of the merge code.
+// Invariant: versions are compared by lattice-model.ts, independently of the merge code.
 
 import { LIMITS } from '../../core/contract/limits.ts';
 import type { Record } from '../../core/crdt/record.ts';
@@ -8,6 +8,7 @@ import type { Schema } from '../../core/crdt/schema.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { EPOCH_MS, MS } from '../lib/clock.ts';
 import type { WorldView } from '../world/world.ts';
+import { isAtMost } from './lattice-model.ts';
 
 type Fields = Record['fields'];
 
@@ -24,7 +25,7 @@ export function lowered(
     const left: Json = before[field]!;
     const right = now[field];
     if (left === right) continue;
-    if (right === undefined || !schema.latticeOf(kind, field).leq(left, right)) return field;
+    if (right === undefined || !isAtMost(schema, kind, field, left, right)) return field;
   }
   return undefined;
 }

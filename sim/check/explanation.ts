@@ -88,6 +88,11 @@ export function reachOf(disk: DiskView, origin: string): number {
   return Math.max(seenOf(disk, origin), Number(disk.metadata.get(`replica/ahead/${origin}`) ?? 0));
 }
 
+/** This disk's GC watermark for an origin. */
+export function floorOf({ metadata }: DiskView, origin: string): number {
+  return Number(metadata.get(`replica/floor/${origin}`) ?? 0);
+}
+
 /** The version vector stored on this disk. */
 export function vectorOfDisk({ metadata }: DiskView): ReadonlyMap<string, number> {
   const vector = new Map<string, number>();

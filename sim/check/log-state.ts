@@ -29,12 +29,16 @@ function batchOf({ kind, id, fields }: Record): Placed | undefined {
   return { place: Number(id.slice(LOG.length + 1)), batch: fields as unknown as Batch };
 }
 
-/** The batches that these changes record as accepted by a voter. */
-export function acceptedIn(changes: readonly Changes[]): readonly Placed[] {
-  const votes = changes.flatMap(({ local = [] }) => {
+/** The acceptor states that these changes store, oldest first. */
+export function votesIn(changes: readonly Changes[]): readonly Votes[] {
+  return changes.flatMap(({ local = [] }) => {
     return local.flatMap(({ kind, fields }) => (kind === 'log.votes' ? votesOf({ fields }) : []));
   });
-  return votes.flatMap(({ place, accepted }) =>
+}
+
+/** The batches that these changes record as accepted by a voter. */
+export function acceptedIn(changes: readonly Changes[]): readonly Placed[] {
+  return votesIn(changes).flatMap(({ place, accepted }) =>
     accepted ? [{ place, batch: accepted.batch }] : [],
   );
 }

@@ -6,11 +6,13 @@ import { situations } from '../check/situations.ts';
 import { answers } from './answers.ts';
 import { auditLog } from './audit-log.ts';
 import { auditedActions } from './audited-actions.ts';
+import { barriers } from './barriers.ts';
 import { control } from './control.ts';
 import { convergence } from './convergence.ts';
 import { crl } from './crl.ts';
 import { crlEntries } from './crl-entries.ts';
 import { deletions } from './deletions.ts';
+import { digests } from './digests.ts';
 import { disabledOperators } from './disabled-operators.ts';
 import { dots } from './dots.ts';
 import { durability } from './durability.ts';
@@ -18,13 +20,16 @@ import { durableBeforeVisible } from './durable-before-visible.ts';
 import { firstContact } from './first-contact.ts';
 import { keyRotation } from './key-rotation.ts';
 import { lastWords } from './last-words.ts';
+import { leaseEpochs } from './lease-epochs.ts';
 import { leases } from './leases.ts';
 import { liveness } from './liveness.ts';
 import { logCompleteness } from './log-completeness.ts';
 import { logConsistency } from './log-consistency.ts';
 import { logContent } from './log-content.ts';
 import { logMajority } from './log-majority.ts';
+import { logVotes } from './log-votes.ts';
 import { members } from './members.ts';
+import { merges } from './merges.ts';
 import { monotonicitySeen } from './monotonicity-seen.ts';
 import { monotonicityStored } from './monotonicity-stored.ts';
 import { nonceSingleUse } from './nonce-single-use.ts';
@@ -38,8 +43,13 @@ import { reportedKeys } from './reported-keys.ts';
 import { resurrection } from './resurrection.ts';
 import { rollover } from './rollover.ts';
 import { rules } from './rules.ts';
+import { selfRepair } from './self-repair.ts';
 import { sessions } from './sessions.ts';
+import { storms } from './storms.ts';
+import { timestamps } from './timestamps.ts';
+import { tombstones } from './tombstones.ts';
 import { vector } from './vector.ts';
+import { watermarks } from './watermarks.ts';
 import { wrongClock } from './wrong-clock.ts';
 
 export const CHECKERS: readonly CheckerFactory[] = [
@@ -82,4 +92,14 @@ export const CHECKERS: readonly CheckerFactory[] = [
   rollover,
   recalls,
   notifications,
+  digests,
+  watermarks,
+  tombstones,
+  merges,
+  timestamps,
+  leaseEpochs,
+  selfRepair,
+  storms,
+  logVotes,
+  barriers,
 ];

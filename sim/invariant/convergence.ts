@@ -1,17 +1,14 @@
 // Checks that all nodes converge: version vectors become equal in the liveness phase, and at the
-// end all nodes hold the same records and each digest matches its node's records.
-// Detects: a lagging node, different records under equal vectors, a wrong digest. Misses: the order
+// end all nodes hold the same records, including tombstones and records repaired after damage.
+// Detects: a lagging node, different records under equal vectors. Misses: the order
 // of events. Allows: records that may have been swept; deletion times forged by a Byzantine node,
 // since digests exclude tombstones.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
-import { advance, digestFrom, EMPTY_DIGEST } from '../../core/crdt/digest.ts';
-import { replicaFrom } from '../../core/crdt/metadata.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { sameVector } from '../../core/crdt/version-vector.ts';
-import { DAY_MS } from '../../core/lib/time.ts';
 import type { Checker, Finding } from '../check/checker.ts';
-import { mayBeSwept, trueMs } from '../check/content.ts';
+import { mayBeSwept } from '../check/content.ts';
 import { about, recordText, vectorOfDisk } from '../check/explanation.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
@@ -33,9 +30,7 @@ export function convergence(): Checker {
     unsettled: behind,
     atEnd: (world) => {
       if (world.cluster.length < 2 || behind(world) !== undefined) return [];
-      const findings = [...world.cluster.slice(1).map((node) => different(world, node))];
-      const wrong = world.cluster.map((node) => misdigested(world, node));
-      return [...findings, ...wrong].filter((finding) => finding !== undefined);
+      return world.cluster.slice(1).flatMap((node) => different(world, node) ?? []);
     },
   };
 }
@@ -49,7 +44,7 @@ function waitsFor(world: WorldView, mayBeApart: boolean): string | undefined {
   const vector = vectorOfDisk(first!.disk);
   const odd = others.find(({ disk }) => !sameVector(vector, vectorOfDisk(disk)));
   if (odd !== undefined) {
-    return `the vectors of n0 and n${odd.index} differ: ${difference(first!, odd)}`;
+    return `the vectors of n${first!.index} and n${odd.index} differ: ${difference(first!, odd)}`;
   }
   // Nodes detect and repair such divergence only after their vectors are equal.
   const apart = mayBeApart ? others.find((node) => isApart(first!, node, world)) : undefined;
@@ -81,15 +76,16 @@ function difference(a: NodeView, b: NodeView): string {
   return parts.join(', ');
 }
 
-/** Reports the first record that differs between this node and node 0. */
+/** Reports the first record that differs between this node and the first one. */
 function different(world: WorldView, node: NodeView): Finding | undefined {
-  const first = world.nodes[0]!;
+  const first = world.cluster[0]!;
   const odd = oneWay(world, first, node) ?? oneWay(world, node, first);
   if (odd === undefined) return undefined;
   const [record, other] = odd;
-  const has = other === undefined ? 'the other has nothing' : `the other ${recordText(other)}`;
-  const end = `at equal vectors one of n0 and n${node.index} has ${recordText(record)}, ${has}`;
-  return { promise: PROMISE, nodes: [0, node.index], ...about(world, record, end) };
+  const has =
+    other === undefined ? 'the other has no such record' : `the other ${recordText(other)}`;
+  const end = `the vectors of n${first.index} and n${node.index} are equal, but one has ${recordText(record)} and ${has}`;
+  return { promise: PROMISE, nodes: [first.index, node.index], ...about(world, record, end) };
 }
 
 function oneWay(
@@ -112,18 +108,4 @@ function oneWay(
     if (other === undefined || !sameJson(record.fields, other.fields)) return [record, other];
   }
   return undefined;
-}
-
-/** Reports a stored digest that does not match the unexpired records. */
-function misdigested(world: WorldView, { index, disk }: NodeView): Finding | undefined {
-  const replica = replicaFrom(world.schema, disk.metadata, '');
-  if (replica === undefined || !('origin' in replica)) return undefined;
-  const day = Math.max(Math.floor(trueMs(world.nowUs) / DAY_MS) + 1, replica.digest.horizonDay);
-  const steps = [...disk.records()].map((after) => ({ before: undefined, after }));
-  const empty = { ...EMPTY_DIGEST, horizonDay: replica.digest.horizonDay };
-  const real = digestFrom(advance(world.schema, empty, world.hash, steps), day);
-  const kept = digestFrom(replica.digest, day);
-  if (real === kept) return undefined;
-  const explanation = [`n${index} keeps the digest ${kept}, but its contents have ${real}`];
-  return { promise: 'the digest is that of the contents', nodes: [index], explanation };
 }

@@ -1,8 +1,9 @@
 // Checks that a node does not report an account, order or authorization as missing while a peer
 // that just became unreachable holds it; that peer may have acknowledged it before replicating it.
-// Detects: such an error from a node that last heard from the holder within `lastWordsMs`, but not
-// since the request arrived. Misses: key changes; orders and authorizations that the holder did not
-// create. Allows: a replaced holder; runs with clones, removals or legacy peers.
+// Detects: such an error from a node that last heard from the holder within `recentlyGoneMs`, but
+// has no answer to a sync request sent since the client's request arrived. Misses: key changes;
+// orders and authorizations that the holder did not create. Allows: a replaced holder; runs with
+// clones, removals or legacy peers.
 
 import { LIMITS } from '../../core/contract/limits.ts';
 import type { RecordKey } from '../../core/crdt/record.ts';
@@ -10,7 +11,8 @@ import { taggedIn, tagOf } from '../../core/object/creator.ts';
 import { factsOf, problemOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { about } from '../check/explanation.ts';
-import type { WorldView } from '../world/world.ts';
+import { Syncs } from '../check/syncs.ts';
+import type { NodeView, WorldView } from '../world/world.ts';
 
 const PROMISE = 'what a node took with it is not said not to exist';
 
@@ -18,14 +20,17 @@ type Step = Observed<'step'>;
 
 /** A record that a request needs and its node lacks, and a peer that holds it. */
 interface Need extends RecordKey {
-  readonly holder: string;
+  readonly holder: NodeView;
+  /** The step in which the request arrived. */
+  readonly since: number;
 }
 
 /** Per-process state. */
 interface Hearing {
   /** When each peer last answered. */
   readonly heardMonoMs: Map<string, number>;
-  /** By request: the needs whose holder has not responded since it arrived. */
+  readonly syncs: Syncs;
+  /** By request. */
   readonly open: Map<number, readonly Need[]>;
 }
 
@@ -39,7 +44,7 @@ export function lastWords(): Checker {
       const { clonesPerHour, removals, older } = world.options;
       if (clonesPerHour + removals + older > 0) return undefined;
       if (observation.kind === 'start') {
-        nodes[observation.node] = { heardMonoMs: new Map(), open: new Map() };
+        nodes[observation.node] = { heardMonoMs: new Map(), syncs: new Syncs(), open: new Map() };
       }
       if (observation.kind !== 'step') return undefined;
       listen(nodes[observation.node]!, observation, world);
@@ -48,22 +53,23 @@ export function lastWords(): Checker {
   };
 }
 
-function listen({ heardMonoMs, open }: Hearing, step: Step, world: WorldView): void {
+function listen({ heardMonoMs, syncs, open }: Hearing, step: Step, world: WorldView): void {
   const { input, now } = step;
+  syncs.see(step);
   if (input.kind === 'abandon') open.delete(input.request);
   if (input.kind === 'request') {
-    const needs = needsOf(input.web, step.node, world);
+    const needs = needsOf(input.web, step.node, syncs.now, world);
     if (needs.length > 0) open.set(input.request, needs);
   }
-  if (input.kind !== 'sync-response') return;
-  heardMonoMs.set(input.from, now.monoMs);
-  for (const [request, needs] of open) {
-    const left = needs.filter(({ holder }) => holder !== input.from);
-    open.set(request, left);
-  }
+  if (input.kind === 'sync-response') heardMonoMs.set(input.from, now.monoMs);
 }
 
-function needsOf(web: Parameters<typeof factsOf>[0], node: number, world: WorldView): Need[] {
+function needsOf(
+  web: Parameters<typeof factsOf>[0],
+  node: number,
+  since: number,
+  world: WorldView,
+): Need[] {
   const { account, bend } = factsOf(web);
   if (account === undefined || bend !== undefined) return [];
   const { disk } = world.nodes[node]!;
@@ -75,11 +81,11 @@ function needsOf(web: Parameters<typeof factsOf>[0], node: number, world: WorldV
     const mayHaveTold = !isKnown || tagOf(other.id) === object?.tag;
     return mayHaveTold && other.disk.get(key.kind, key.id) !== undefined;
   });
-  return holders.map(({ id }) => ({ ...key, holder: id }));
+  return holders.map((holder) => ({ ...key, holder, since }));
 }
 
 function judge(
-  { heardMonoMs, open }: Hearing,
+  { heardMonoMs, syncs, open }: Hearing,
   { node, now, effects }: Step,
   world: WorldView,
 ): Finding | undefined {
@@ -88,7 +94,8 @@ function judge(
     const { request, response } = effect;
     const needs = open.get(request) ?? [];
     open.delete(request);
-    const denied = needs.find(({ kind, holder }) => {
+    const denied = needs.find(({ kind, holder: { id: holder }, since }) => {
+      if (syncs.hasAnswered(holder, since)) return false;
       const isDenied =
         kind === 'account'
           ? problemOf(response) === 'accountDoesNotExist'
@@ -98,8 +105,8 @@ function judge(
     });
     // A forwarded response was checked on the node that produced it.
     if (denied === undefined || response.from !== undefined) continue;
-    const end = `n${node} says that there is no ${denied.id}, which the silent ${denied.holder} has`;
-    return { promise: PROMISE, nodes: [node], ...about(world, denied, end) };
+    const end = `n${node} reports ${denied.id} as missing without a fresh answer from ${denied.holder.id}, which has it`;
+    return { promise: PROMISE, nodes: [node, denied.holder.index], ...about(world, denied, end) };
   }
   return undefined;
 }

@@ -11,12 +11,12 @@ import type { Effect } from '../../core/contract/effect.ts';
 import { LATTICES, type Lease } from '../../core/crdt/lattice.ts';
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import { leaseOf } from '../../core/lease/leases.ts';
-import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import type { Input } from '../../core/modules.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { bodyOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CommandAnswers, type Told } from '../check/command-answers.ts';
+import { recordsIn } from '../check/deltas.ts';
 import { about, recordText } from '../check/explanation.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
@@ -134,21 +134,10 @@ function follow(
 
 /** The lease versions naming `owner` in the delta that an input carries. It may be malformed. */
 function leasesIn(input: Input, owner: string): readonly string[] {
-  const page = pageOf(input);
-  const records = isJsonObject(page) ? page['records'] : undefined;
-  if (!Array.isArray(records)) return [];
-  return (records as readonly Json[]).flatMap((record) => {
-    const [kind, id, , , fields] = Array.isArray(record) ? (record as readonly Json[]) : [];
-    const lease = isJsonObject(fields) ? leaseOf({ fields }) : undefined;
-    if (lease?.node !== owner) return [];
-    return [versionText(keyText({ kind: String(kind), id: String(id) }), lease)];
+  return recordsIn(input).flatMap((record) => {
+    const lease = leaseOf(record);
+    return lease?.node === owner ? [versionText(keyText(record), lease)] : [];
   });
-}
-
-function pageOf(input: Input): Json | undefined {
-  if (input.kind === 'sync-response') return input.page;
-  if (input.kind === 'sync-request') return input.push;
-  return input.kind === 'redeemed' && isJsonObject(input.answer) ? input.answer['page'] : undefined;
 }
 
 /** Reports work that a node starts although it knows that another node holds the lease. */

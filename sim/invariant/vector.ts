@@ -2,12 +2,13 @@
 // checked once per node, when the vector passes it.
 // Detects: a vector that advances too far (after the wrong delta, after a lost delta, past a
 // superseded event). Misses: content lost later (durability.ts, monotonicity-stored.ts).
-// Allows: expired and deleted records; records lost to disk damage.
+// Allows: expired records; deleted records whose tombstone the GC watermark covers, so that peers
+// notice the deletion; records lost to disk damage.
 
-import { keyText, type Record } from '../../core/crdt/record.ts';
+import { type Dot, keyText, type Record } from '../../core/crdt/record.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { lowered, mayBeSwept } from '../check/content.ts';
-import { about, recordText, timeText, vectorOfDisk } from '../check/explanation.ts';
+import { about, floorOf, recordText, timeText, vectorOfDisk } from '../check/explanation.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -18,6 +19,8 @@ export function vector(): Checker {
   const events = new Map<string, Map<number, Record>>();
   /** Records that a damaged disk lost while its vector covers them; peers may adopt that vector. */
   const damaged = new Set<string>();
+  /** By key: the dots of its tombstones. */
+  const deletions = new Map<string, Dot[]>();
   /** By node: how far its vector has been checked. */
   const checked: Map<string, number>[] = [];
   return {
@@ -35,14 +38,19 @@ export function vector(): Checker {
       const own = (checked[node] ??= new Map());
       const moved = new Map<string, number>();
       for (const { records, metadata } of changes) {
-        for (const record of records) if (!damaged.has(keyText(record))) note(events, record);
+        for (const record of records) {
+          if (damaged.size > 0 && damaged.has(keyText(record))) continue;
+          if (!note(events, record) || !world.schema.isTombstone(record)) continue;
+          deletions.set(keyText(record), [...(deletions.get(keyText(record)) ?? []), record.dot]);
+        }
         for (const [name, value] of metadata) {
           if (value !== null && name.startsWith(SEEN)) moved.set(name.slice(13), Number(value));
         }
       }
       let finding: Finding | undefined;
       for (const [origin, seq] of moved) {
-        finding ??= uncovered(world, node, events.get(origin), own.get(origin) ?? 0, origin, seq);
+        const after = own.get(origin) ?? 0;
+        finding ??= uncovered(world, node, events.get(origin), deletions, after, origin, seq);
         own.set(origin, seq);
       }
       return finding;
@@ -50,38 +58,45 @@ export function vector(): Checker {
   };
 }
 
-function note(events: Map<string, Map<number, Record>>, record: Record): void {
+/** Returns whether the event is new. */
+function note(events: Map<string, Map<number, Record>>, record: Record): boolean {
   const { origin, seq } = record.dot;
   let own = events.get(origin);
   if (own === undefined) events.set(origin, (own = new Map()));
-  if (!own.has(seq)) own.set(seq, record);
+  if (own.has(seq)) return false;
+  own.set(seq, record);
+  return true;
 }
 
 function uncovered(
   world: WorldView,
   node: number,
   events: ReadonlyMap<number, Record> | undefined,
+  deletions: ReadonlyMap<string, readonly Dot[]>,
   after: number,
   origin: string,
   through: number,
 ): Finding | undefined {
   const { disk } = world.nodes[node]!;
+  const isPurged = (record: Record): boolean => {
+    const dots = deletions.get(keyText(record)) ?? [];
+    return dots.some((dot) => floorOf(disk, dot.origin) >= dot.seq);
+  };
   for (let seq = after + 1; seq <= through; seq++) {
     const event = events?.get(seq);
     if (event === undefined) continue;
     const held = disk.get(event.kind, event.id);
     if (held === event) continue;
-    if (held === undefined && (world.schema.isDeletable(event.kind) || mayBeSwept(event, world)))
-      continue;
+    if (held === undefined && (isPurged(event) || mayBeSwept(event, world))) continue;
     if (
       held !== undefined &&
       lowered(world.schema, event.kind, event.fields, held.fields) === undefined
     )
       continue;
-    const has = held === undefined ? 'it has nothing of it' : `it has ${recordText(held)}`;
+    const has = held === undefined ? 'it has no such record' : `it has ${recordText(held)}`;
     const when = timeText(world.nowUs);
-    const covers = `${when} n${node} says it has seen ${origin} up to ${through}`;
-    const end = `${covers}, with ${recordText(event)}; ${has}`;
+    const covers = `${when} the vector of n${node} covers ${origin} up to ${through}`;
+    const end = `${covers}, including ${recordText(event)}, but ${has}`;
     return { promise: 'what a vector covers is held', nodes: [node], ...about(world, event, end) };
   }
   return undefined;

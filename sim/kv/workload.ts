@@ -7,15 +7,23 @@ import { Registry } from '../../core/runtime/registry.ts';
 import { situations } from '../check/situations.ts';
 import { convergence } from '../invariant/convergence.ts';
 import { deletions } from '../invariant/deletions.ts';
+import { digests } from '../invariant/digests.ts';
 import { dots } from '../invariant/dots.ts';
 import { durability } from '../invariant/durability.ts';
 import { durableBeforeVisible } from '../invariant/durable-before-visible.ts';
 import { firstContact } from '../invariant/first-contact.ts';
+import { leaseEpochs } from '../invariant/lease-epochs.ts';
 import { leases } from '../invariant/leases.ts';
 import { members } from '../invariant/members.ts';
+import { merges } from '../invariant/merges.ts';
 import { monotonicityStored } from '../invariant/monotonicity-stored.ts';
 import { resurrection } from '../invariant/resurrection.ts';
+import { selfRepair } from '../invariant/self-repair.ts';
+import { storms } from '../invariant/storms.ts';
+import { timestamps } from '../invariant/timestamps.ts';
+import { tombstones } from '../invariant/tombstones.ts';
 import { vector } from '../invariant/vector.ts';
+import { watermarks } from '../invariant/watermarks.ts';
 import { planFaults } from '../plan/faults.ts';
 import { planMembers } from '../plan/members.ts';
 import type { World } from '../world/world.ts';
@@ -42,6 +50,14 @@ export const KV = {
     deletions,
     kvReads,
     kvHolders,
+    digests,
+    watermarks,
+    tombstones,
+    merges,
+    timestamps,
+    leaseEpochs,
+    selfRepair,
+    storms,
   ],
   requiredMarks: [
     'kv-put removed a value',

@@ -21,6 +21,8 @@ export interface Proof {
 
 /** Bounds a run that never ends. */
 const MAX_EVENTS = 1_000_000;
+/** A thorough proof goes on after the first violation, to list the other catchers. */
+const MAX_VIOLATIONS = 10;
 
 /** How thorough a proof is. */
 export interface Effort {
@@ -38,7 +40,9 @@ export function prove(
   const unsound: number[] = [];
   for (let seed = from; seed < from + most; seed++) {
     const plan = worldOf(mutant, seed);
-    const catchers = catchersOf(runDefective(mutant, plan, isBrief ? { maxViolations: 1 } : {}));
+    const catchers = catchersOf(
+      runDefective(mutant, plan, { maxViolations: isBrief ? 1 : MAX_VIOLATIONS }),
+    );
     if (catchers.length === 0) continue;
     if (!isBrief && runSound(mutant, plan).verdict !== 'pass') {
       unsound.push(seed);

@@ -38,10 +38,13 @@ export function outcomeOf(result: Result): PlanResult {
 
 /** Golden lines are meant for scenarios that are small enough to read. */
 const MAX_GOLDEN_LINES = 200;
+/** The invariant that `violates` names need not be the first to break. */
+const MAX_VIOLATIONS = 10;
 
 export function judge(scenario: Scenario, cast: Setup): Judged {
   const told = new Telling(scenario);
   const result = run(scenario.plan, {
+    ...(scenario.expectation.kind === 'violates' && { maxViolations: MAX_VIOLATIONS }),
     ...cast,
     traceSink: (seen, index, hash) => {
       told.sink(seen, index, hash);

@@ -12,8 +12,10 @@ import { foldObservation } from './hash.ts';
 export type TraceSink = (observation: Observation, index: number, hash: RunningHash) => void;
 
 const RECENT = 4096;
-/** A run stops after this many violations. */
-const MAX_VIOLATIONS = 10;
+/** A run stops at its first violation, because later ones are mostly its consequences. */
+const MAX_VIOLATIONS = 1;
+/** A run stops between two events of the queue. One that yields this many more is an endless loop. */
+const MAX_OVERRUN = 100_000;
 
 export class Recorder {
   readonly hash: RunningHash = new RunningHash();
@@ -66,6 +68,9 @@ export class Recorder {
     this.count(observation.kind);
     const index = this.#events++;
     this.#sink?.(observation, index, this.hash);
+    if (this.isOver && index === this.violations[this.#most - 1]!.event + MAX_OVERRUN) {
+      throw new Error('a process keeps stepping without returning to its event loop');
+    }
     const watching = this.#watching.get(observation.kind);
     if (watching === undefined) return;
     for (const checker of watching) {

@@ -1,0 +1,35 @@
+// Reads the records out of the delta that an input carries, without the core's decoder.
+// Invariant: a malformed delta never throws, because a Byzantine node may have sent it.
+
+import type { Record } from '../../core/crdt/record.ts';
+import { isJsonObject, type Json } from '../../core/lib/json.ts';
+import type { Input } from '../../core/modules.ts';
+
+const NONE: readonly Record[] = [];
+
+/** The records of the delta, including those of its key scan. */
+export function recordsIn(input: Input): readonly Record[] {
+  const delta = deltaIn(input);
+  if (!isJsonObject(delta)) return NONE;
+  const scan = delta['listing'];
+  const records = decode(delta['records']);
+  return isJsonObject(scan) ? [...records, ...decode(scan['records'])] : records;
+}
+
+function deltaIn(input: Input): Json | undefined {
+  if (input.kind === 'sync-response') return input.page;
+  if (input.kind === 'sync-request') return input.push;
+  return input.kind === 'redeemed' && isJsonObject(input.answer) ? input.answer['page'] : undefined;
+}
+
+function decode(entries: Json | undefined): readonly Record[] {
+  if (!Array.isArray(entries) || entries.length === 0) return NONE;
+  const records: Record[] = [];
+  for (const entry of entries as readonly Json[]) {
+    const [kind, id, origin, seq, fields] = Array.isArray(entry) ? (entry as readonly Json[]) : [];
+    if (!isJsonObject(fields)) continue;
+    const dot = { origin: String(origin), seq: Number(seq) };
+    records.push({ kind: String(kind), id: String(id), dot, fields });
+  }
+  return records;
+}

@@ -1,0 +1,183 @@
+// Checks after each commit that the stored digest is that of the stored records, and that nodes
+// with equal version vectors hold equal live records.
+// Detects: a write, merge, removal or scrub that miscounts; a divergence, at the commit that makes
+// the vectors equal. Misses: tombstones (convergence.ts); single-node mode, which keeps no digest.
+// Allows: a wrong digest on a damaged disk until it is rebuilt; different records after disk
+// damage or with Byzantine nodes; days before either node's expiry watermark.
+
+import { sameJson } from '../../core/crdt/canonical.ts';
+import { keyText } from '../../core/crdt/record.ts';
+import type { Checker, Finding, Observed } from '../check/checker.ts';
+import { DigestModel, NEVER, type Term, ZERO } from '../check/digest-model.ts';
+import { about, nodeHistory, recordText, vectorOfDisk } from '../check/explanation.ts';
+import type { DiskView } from '../world/observation.ts';
+import type { WorldView } from '../world/world.ts';
+
+const DIGEST = 'replica/digest/';
+const SEEN = 'replica/seen/';
+const AHEAD = 'replica/ahead/';
+const SEQ = 'replica/seq';
+const UNCOUNTED = 'replica/uncounted';
+
+interface Replica {
+  readonly node: number;
+  readonly disk: DiskView;
+  readonly model: DigestModel;
+  /** The digest is known to be wrong, so it is not reported again. */
+  isWrong: boolean;
+  /** The stored entries of the vector, and their sum, which equal vectors share. */
+  readonly entries: Map<string, number>;
+  total: number;
+  /** The origins of which it holds records beyond its vector. */
+  readonly ahead: Set<string>;
+}
+
+export function digests(): Checker {
+  const replicas = new Map<number, Replica>();
+  const latest = new Map<string, Term>();
+  let mayDiffer = false;
+  return {
+    name: 'digests',
+    watches: ['start', 'disk', 'durable'],
+    observe: (seen, world) => {
+      if (world.options.nodes === 1) return undefined;
+      if (seen.kind === 'disk') {
+        replicas.delete(seen.node);
+        mayDiffer ||= seen.how === 'damaged';
+      }
+      if (seen.kind === 'start' && !replicas.has(seen.node)) {
+        replicas.set(seen.node, replicaOn(seen, new DigestModel(seen.disk, world, latest)));
+      }
+      if (seen.kind !== 'durable') return undefined;
+      const replica = replicas.get(seen.node)!;
+      const days = follow(replica, seen);
+      const wrong = miscounted(replica, days, seen, world);
+      if (wrong !== undefined || mayDiffer || world.options.liars > 0) return wrong;
+      const finding = diverged(replica, replicas, world);
+      mayDiffer = finding !== undefined;
+      return finding;
+    },
+    unsettled: ({ cluster }) => {
+      const wrong = cluster.find(({ index }) => replicas.get(index)?.isWrong);
+      return wrong && `n${wrong.index} has not rebuilt its digest`;
+    },
+  };
+}
+
+function replicaOn({ node, disk }: Observed<'start'>, model: DigestModel): Replica {
+  const vector = { entries: new Map(), total: 0, ahead: new Set<string>() };
+  const replica: Replica = { node, disk, model, isWrong: false, ...vector };
+  for (const [name, value] of disk.metadata) noteEntry(replica, name, value);
+  replica.isWrong = wrongDay(replica, allDays(replica)) !== undefined;
+  return replica;
+}
+
+/** Applies a commit. Returns the days whose records or stored sums it touched. */
+function follow(replica: Replica, { changes }: Observed<'durable'>): Iterable<number> {
+  const days = new Set<number>();
+  let isAll = replica.isWrong;
+  for (const { records, forget, metadata } of changes) {
+    for (const key of records) replica.model.refresh(key, days);
+    for (const key of forget) replica.model.refresh(key, days);
+    for (const [name, value] of metadata) {
+      if (name.startsWith(DIGEST)) days.add(Number(name.slice(DIGEST.length)));
+      else if (name === UNCOUNTED) isAll = true;
+      else noteEntry(replica, name, value);
+    }
+  }
+  return isAll ? allDays(replica) : days;
+}
+
+function noteEntry(replica: Replica, name: string, value: string | null): void {
+  if (name === SEQ || name.startsWith(SEEN)) {
+    replica.total += Number(value) - (replica.entries.get(name) ?? 0);
+    replica.entries.set(name, Number(value));
+  } else if (name.startsWith(AHEAD)) replica.ahead[value === null ? 'delete' : 'add'](name);
+}
+
+function allDays({ disk, model }: Replica): readonly number[] {
+  const stored = [...disk.metadata.keys()].filter((name) => name.startsWith(DIGEST));
+  return [...model.days, ...stored.map((name) => Number(name.slice(DIGEST.length)))];
+}
+
+function wrongDay({ disk: { metadata }, model }: Replica, days: Iterable<number>) {
+  if (metadata.has(UNCOUNTED)) return undefined;
+  const horizon = Number(metadata.get('replica/horizon') ?? 0);
+  for (const day of days) {
+    const stored = metadata.get(DIGEST + day) ?? ZERO;
+    const expected = day !== NEVER && day < horizon ? ZERO : model.textOf(day);
+    if (stored !== expected) return { day, stored, expected };
+  }
+  return undefined;
+}
+
+function miscounted(
+  replica: Replica,
+  days: Iterable<number>,
+  { node, changes }: Observed<'durable'>,
+  world: WorldView,
+): Finding | undefined {
+  const [wrong, wasWrong] = [wrongDay(replica, days), replica.isWrong];
+  replica.isWrong = wrong !== undefined;
+  if (wrong === undefined || wasWrong) return undefined;
+  const { day, stored, expected } = wrong;
+  const keys = changes.flatMap(({ records, forget }) => [...records, ...forget]);
+  const suspects = keys.filter(
+    (key) => (replica.model.terms.get(keyText(key))?.day ?? day) === day,
+  );
+  const which = day === NEVER ? 'never expire' : `expire on day ${day}`;
+  const sums = `n${node} stores the digest ${stored} for the records that ${which}, but they sum to ${expected}`;
+  const finding = { promise: 'the digest is that of the contents', nodes: [node] };
+  if (suspects.length === 0) return { ...finding, explanation: nodeHistory(world, node, sums) };
+  const changed = [...new Set(suspects.map(keyText))];
+  const more = changed.length > 3 ? ` and ${changed.length - 3} more` : '';
+  const end = `${sums}; the commit changed ${changed.slice(0, 3).join(', ')}${more}`;
+  return { ...finding, ...about(world, suspects[0]!, end) };
+}
+
+function diverged(
+  ours: Replica,
+  replicas: ReadonlyMap<number, Replica>,
+  world: WorldView,
+): Finding | undefined {
+  if (ours.ahead.size > 0) return undefined;
+  for (const theirs of replicas.values()) {
+    if (theirs === ours || theirs.total !== ours.total || theirs.ahead.size > 0) continue;
+    const firstDay = Math.max(firstDayOf(ours), firstDayOf(theirs));
+    const day = [...ours.model.days, ...theirs.model.days].find((each) => {
+      const counts = each === NEVER || each >= firstDay;
+      return counts && ours.model.textOf(each) !== theirs.model.textOf(each);
+    });
+    if (day === undefined || !haveEqualVectors(ours, theirs)) continue;
+    return difference(ours, theirs, day, world) ?? difference(theirs, ours, day, world);
+  }
+  return undefined;
+}
+
+/** The first day of expiry from which a node holds all the records that its vector covers. */
+function firstDayOf({ disk: { metadata } }: Replica): number {
+  const [own, peers] = [metadata.get('replica/horizon'), metadata.get('replica/peer-day')];
+  return Math.max(Number(own ?? 0), Number(peers ?? 0));
+}
+
+function haveEqualVectors(a: Replica, b: Replica): boolean {
+  const [left, right] = [vectorOfDisk(a.disk), vectorOfDisk(b.disk)];
+  return left.size === right.size && [...left].every(([origin, seq]) => right.get(origin) === seq);
+}
+
+function difference(a: Replica, b: Replica, day: number, world: WorldView): Finding | undefined {
+  for (const [key, term] of a.model.terms) {
+    const other = b.model.terms.get(key);
+    if (term.day !== day || (other && sameJson(term.record.fields, other.record.fields))) continue;
+    const [left, right] = [a, b].map(({ node, disk }) => {
+      const record = disk.get(term.record.kind, term.record.id);
+      return `n${node} has ${record === undefined ? 'no such record' : recordText(record)}`;
+    });
+    return {
+      promise: 'nodes with equal vectors hold equal records',
+      nodes: [a.node, b.node],
+      ...about(world, term.record, `the vectors are equal, but ${left} and ${right}`),
+    };
+  }
+  return undefined;
+}

@@ -1,0 +1,107 @@
+// Checks that a merge stores the least upper bound of the node's version and those that it was sent,
+// by the order of check/lattice-model.ts.
+// Detects: a join that drops part of the peer's version, picks the wrong winner or invents a value.
+// Misses: a version that is ignored altogether (vector.ts); a join that drops part of the node's own
+// version (monotonicity-stored.ts); new records (dots.ts).
+
+import { sameJson } from '../../core/crdt/canonical.ts';
+import { keyText, type Record } from '../../core/crdt/record.ts';
+import type { Schema } from '../../core/crdt/schema.ts';
+import type { Json } from '../../core/lib/json.ts';
+import type { Checker, Finding } from '../check/checker.ts';
+import { lowered } from '../check/content.ts';
+import { recordsIn } from '../check/deltas.ts';
+import { about, recordText } from '../check/explanation.ts';
+import { isAtMost } from '../check/lattice-model.ts';
+import { perWrite, type WriteJudge } from '../check/writes.ts';
+import type { WorldView } from '../world/world.ts';
+
+const PROMISE = 'a merge stores the join of both versions';
+
+export function merges(): Checker {
+  return { name: 'merges', believesPeers: true, ...perWrite(judgeOf) };
+}
+
+function judgeOf(node: number, world: WorldView): WriteJudge {
+  const { schema } = world;
+  /** By key: versions that have arrived and that the node does not include yet. */
+  const offered = new Map<string, readonly Record[]>();
+  return {
+    step: ({ input }, held) => {
+      for (const theirs of recordsIn(input)) {
+        const ours = held(theirs);
+        if (ours !== undefined && (isSameWrite(ours, theirs) || includes(schema, ours, theirs))) {
+          continue;
+        }
+        const others = offered.get(keyText(theirs)) ?? [];
+        if (others.some((other) => isSameWrite(other, theirs))) continue;
+        offered.set(keyText(theirs), [...others, theirs]);
+      }
+    },
+    write: ({ records, isMerge }, held) => {
+      if (!isMerge) return undefined;
+      let finding: Finding | undefined;
+      for (const stored of records) {
+        const key = keyText(stored);
+        const versions = offered.get(key) ?? [];
+        const left = versions.filter((theirs) => !includes(schema, stored, theirs));
+        if (left.length === 0) offered.delete(key);
+        else offered.set(key, left);
+        const ours = held(stored);
+        const wrong = ours && versions.length > 0 && errorIn(schema, stored, ours, versions, left);
+        if (!wrong) continue;
+        const inputs = `${recordText(versions.at(-1)!)} into ${recordText(ours)}`;
+        const end = `n${node} merges ${inputs} and stores ${recordText(stored)}, ${wrong}`;
+        finding ??= { promise: PROMISE, nodes: [node], ...about(world, stored, end) };
+      }
+      return finding;
+    },
+  };
+}
+
+/** `left` are those of the offered `versions` that `stored` does not include. */
+function errorIn(
+  schema: Schema,
+  stored: Record,
+  ours: Record,
+  versions: readonly Record[],
+  left: readonly Record[],
+): string | undefined {
+  if (left.length === versions.length) {
+    return `which loses the peer's ${lacking(schema, stored, left.at(-1)!)}`;
+  }
+  const inputs = [ours, ...versions];
+  for (const [field, value] of Object.entries(stored.fields)) {
+    if (schema.isTombstone(stored) && field !== 'deleted' && field !== 'born') {
+      return `a tombstone that keeps its ${field}`;
+    }
+    const sources = inputs.map(({ fields }) => fields[field]);
+    if (!isMadeOf(value, sources)) return `whose ${field} comes from neither`;
+  }
+  return undefined;
+}
+
+/** A set consists of members of its sources. Any other value is one of them. */
+function isMadeOf(value: Json, sources: readonly (Json | undefined)[]): boolean {
+  if (sources.some((source) => source !== undefined && sameJson(source, value))) return true;
+  const members = sources.flatMap((source) => (Array.isArray(source) ? source : []));
+  return Array.isArray(value) && value.every((member) => members.includes(member));
+}
+
+function includes(schema: Schema, upper: Record, lower: Record): boolean {
+  return upper.fields === lower.fields || lacking(schema, upper, lower) === undefined;
+}
+
+/** The first field in which `upper` is not at least `lower`. A tombstone has only two. */
+function lacking(schema: Schema, upper: Record, lower: Record): string | undefined {
+  const { kind } = upper;
+  if (!schema.isTombstone(upper)) return lowered(schema, kind, lower.fields, upper.fields);
+  return ['deleted', 'born'].find((field) => {
+    const [a, b] = [lower.fields[field], upper.fields[field]];
+    return a !== undefined && (b === undefined || !isAtMost(schema, kind, field, a, b));
+  });
+}
+
+function isSameWrite({ dot: a }: Record, { dot: b }: Record): boolean {
+  return a.seq === b.seq && a.origin === b.origin;
+}

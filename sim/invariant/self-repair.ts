@@ -1,0 +1,39 @@
+// Checks that a node repairs itself only when a fault has given it a reason. The scrub, the full
+// sync and a new incarnation also heal the effects of bugs, which would then go unnoticed.
+// Allows: a digest mismatch after disk damage; lost writes of its own after any disk replacement.
+
+import type { Checker } from '../check/checker.ts';
+import { nodeHistory } from '../check/explanation.ts';
+
+const PROMISE = 'a healthy replica never needs repair';
+
+type Cause = 'damage' | 'replacement';
+
+/** By coverage mark. */
+const REPAIRS: ReadonlyMap<string, readonly [cause: Cause, what: string]> = new Map([
+  ['a count found other records', ['damage', 'finds in a scrub that its digest was wrong']],
+  ['a divergence was noticed', ['damage', 'finds that a peer with its vector has another digest']],
+  ['a new incarnation was taken', ['replacement', 'finds that it has lost its own writes']],
+  ['numbers of own events were skipped', ['replacement', 'skips sequence numbers of its own']],
+]);
+
+export function selfRepair(): Checker {
+  const causes = new Set<Cause>();
+  return {
+    name: 'self-repair',
+    believesPeers: true,
+    watches: ['disk', 'mark'],
+    observe: (seen, world) => {
+      if (seen.kind === 'disk') {
+        causes.add('replacement');
+        if (seen.how === 'damaged') causes.add('damage');
+      }
+      if (seen.kind !== 'mark') return undefined;
+      const repair = REPAIRS.get(seen.name);
+      if (repair === undefined || causes.has(repair[0])) return undefined;
+      const [{ node }, [cause, what]] = [seen, repair];
+      const end = `n${node} ${what}, although the run has had no disk ${cause}`;
+      return { promise: PROMISE, nodes: [node], explanation: nodeHistory(world, node, end) };
+    },
+  };
+}

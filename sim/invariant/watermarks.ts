@@ -1,0 +1,99 @@
+// Checks the replication metadata of each commit: the version vector, the GC watermark and the
+// expiry watermark never go back, and no record has a dot beyond both the vector and `ahead`, where
+// neither a delta nor the scrub would find it.
+// Misses: whether the records behind a vector are there (vector.ts). Allows: replaced disks.
+
+import type { Checker, Finding, Observed } from '../check/checker.ts';
+import { about, nodeHistory, originOf, reachOf, recordText, seenOf } from '../check/explanation.ts';
+import type { DiskView } from '../world/observation.ts';
+import type { WorldView } from '../world/world.ts';
+
+const SEEN = 'replica/seen/';
+const AHEAD = 'replica/ahead/';
+const FLOOR = 'replica/floor/';
+const HORIZON = 'replica/horizon';
+
+/** The highest values on one disk. */
+interface Reached {
+  /** By origin. */
+  readonly vector: Map<string, number>;
+  /** By metadata key. */
+  readonly watermarks: Map<string, number>;
+  origin: string | undefined;
+}
+
+export function watermarks(): Checker {
+  const nodes = new Map<number, Reached>();
+  return {
+    name: 'watermarks',
+    watches: ['start', 'disk', 'durable'],
+    observe: (seen, world) => {
+      if (seen.kind === 'disk') nodes.delete(seen.node);
+      if (seen.kind === 'start' && !nodes.has(seen.node)) {
+        const reached = { vector: new Map(), watermarks: new Map(), origin: originOf(seen.disk) };
+        raise(reached, seen.disk, seen.disk.metadata.keys());
+        nodes.set(seen.node, reached);
+      }
+      if (seen.kind !== 'durable') return undefined;
+      const { node, changes } = seen;
+      const { disk } = world.nodes[node]!;
+      for (const { metadata } of changes) {
+        const lowered = raise(nodes.get(node)!, disk, metadata.keys());
+        if (lowered === undefined) continue;
+        const explanation = nodeHistory(world, node, `n${node} lowers ${lowered}`);
+        return { promise: 'vectors and watermarks never go back', nodes: [node], explanation };
+      }
+      return untracked(seen, disk, world);
+    },
+  };
+}
+
+/** Notes the values that the disk has under these keys, and describes one that went back. */
+function raise(reached: Reached, disk: DiskView, names: Iterable<string>): string | undefined {
+  let lowered: string | undefined;
+  const note = (values: Map<string, number>, name: string, value: number): void => {
+    const before = values.get(name) ?? 0;
+    values.set(name, value);
+    if (value >= before) return;
+    const what = values === reached.vector ? `its vector entry for ${name}` : name;
+    lowered ??= `${what} from ${before} to ${value}`;
+  };
+  const noteOrigin = (origin: string | undefined): void => {
+    if (origin !== undefined) note(reached.vector, origin, seenOf(disk, origin));
+  };
+  for (const name of names) {
+    if (name.startsWith(SEEN)) noteOrigin(name.slice(SEEN.length));
+    else if (name === 'replica/seq') noteOrigin(originOf(disk));
+    else if (name === 'replica/origin') {
+      // A new incarnation must still cover the writes of the last one.
+      noteOrigin(reached.origin);
+      reached.origin = originOf(disk);
+    } else if (name === HORIZON || name.startsWith(FLOOR)) {
+      note(reached.watermarks, name, Number(disk.metadata.get(name) ?? 0));
+    }
+  }
+  return lowered;
+}
+
+function untracked(
+  { node, changes }: Observed<'durable'>,
+  disk: DiskView,
+  world: WorldView,
+): Finding | undefined {
+  const origins = new Set<string>();
+  for (const { records, metadata } of changes) {
+    for (const { dot } of records) origins.add(dot.origin);
+    for (const name of metadata.keys()) {
+      if (name.startsWith(AHEAD)) origins.add(name.slice(AHEAD.length));
+    }
+  }
+  for (const origin of origins) {
+    const afterSeq = reachOf(disk, origin);
+    const [record] = disk.range({ origin, afterSeq, limit: 1 });
+    if (record === undefined) continue;
+    const end = `n${node} holds ${recordText(record)}, but tracks ${origin} only up to ${afterSeq}`;
+    const promise = 'a node tracks the dot of every record that it holds';
+    return { promise, nodes: [node], ...about(world, record, end) };
+  }
+  return undefined;
+}
