@@ -3,6 +3,8 @@
 // Invariant: versions are compared by lattice-model.ts, independently of the merge code.
 
 import { LIMITS } from '../../core/contract/limits.ts';
+import { timestampMs } from '../../core/crdt/hlc.ts';
+import type { First } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import type { Json } from '../../core/lib/json.ts';
@@ -38,6 +40,21 @@ export function mayBeSwept(record: Record, world: WorldView): boolean {
 /** When a record's retention ends, Unix ms; infinite if it never expires. */
 export function sweepDueMs(record: Record, { schema }: WorldView): number {
   return (schema.expiresMsOf(record) ?? Number.POSITIVE_INFINITY) + LIMITS.expiredRetentionMs;
+}
+
+/** Like `lowered`, but it also compares tombstones, which keep only two fields. */
+export function lacking(schema: Schema, upper: Record, lower: Record): string | undefined {
+  const { kind } = upper;
+  if (!schema.isTombstone(upper)) return lowered(schema, kind, lower.fields, upper.fields);
+  return ['deleted', 'born'].find((field) => {
+    const [a, b] = [lower.fields[field], upper.fields[field]];
+    return a !== undefined && (b === undefined || !isAtMost(schema, kind, field, a, b));
+  });
+}
+
+/** When a tombstone's record was deleted, Unix ms. */
+export function deletedMs({ fields }: Record): number {
+  return timestampMs((fields['deleted'] as First).at);
 }
 
 /** True time in Unix milliseconds, without skew or drift. */

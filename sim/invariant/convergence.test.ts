@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { History, record, status } from '../testing/history.ts';
+import { History, record, stamp, status } from '../testing/history.ts';
 import { convergence } from './convergence.ts';
 
 const RECORD = status('certificate/a', 'valid');
@@ -31,7 +31,7 @@ test('two times of one deletion are seen, unless a liar may have told one of the
   const findings = [0, 1].map((liars) => {
     const history = new History(convergence(), 2, liars);
     for (const node of [0, 1]) {
-      const deleted = { at: `01a3186d12e${node}-0000-n0`, value: true };
+      const deleted = { at: stamp(node), value: true };
       const facts = node === 0 ? {} : { 'replica/seen/n0.1': '1' };
       history.commit(node, [record('operator/a', { deleted })], facts);
     }

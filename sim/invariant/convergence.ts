@@ -1,14 +1,14 @@
 // Checks that all nodes converge: version vectors become equal in the liveness phase, and at the
 // end all nodes hold the same records, including tombstones and records repaired after damage.
 // Detects: a lagging node, different records under equal vectors. Misses: the order
-// of events. Allows: records that may have been swept; deletion times forged by a Byzantine node,
-// since digests exclude tombstones.
+// of events. Allows: records that may have been swept; deletion times that a Byzantine node forged,
+// or whose TTL has ended, since digests exclude tombstones.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { sameVector } from '../../core/crdt/version-vector.ts';
 import type { Checker, Finding } from '../check/checker.ts';
-import { mayBeSwept } from '../check/content.ts';
+import { deletedMs, mayBeSwept, trueMs } from '../check/content.ts';
 import { about, recordText, vectorOfDisk } from '../check/explanation.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
@@ -98,14 +98,15 @@ function oneWay(
     if (other === record) continue;
     if (other === undefined && (world.schema.isTombstone(record) || mayBeSwept(record, world)))
       continue;
-    if (
-      world.options.liars > 0 &&
-      other &&
-      world.schema.isTombstone(record) &&
-      world.schema.isTombstone(other)
-    )
-      continue;
+    if (other !== undefined && mayDiffer(world, record, other)) continue;
     if (other === undefined || !sameJson(record.fields, other.fields)) return [record, other];
   }
   return undefined;
+}
+
+/** Of two concurrent tombstones, a node may purge the earlier one and then store the later one. */
+function mayDiffer({ schema, options, nowUs }: WorldView, a: Record, b: Record): boolean {
+  if (!schema.isTombstone(a) || !schema.isTombstone(b)) return false;
+  const ageMs = trueMs(nowUs) - Math.min(deletedMs(a), deletedMs(b));
+  return options.liars > 0 || ageMs >= options.tombstoneTtlSecs * 1000;
 }

@@ -9,10 +9,9 @@ import { keyText, type Record } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Checker, Finding } from '../check/checker.ts';
-import { lowered } from '../check/content.ts';
+import { lacking } from '../check/content.ts';
 import { recordsIn } from '../check/deltas.ts';
 import { about, recordText } from '../check/explanation.ts';
-import { isAtMost } from '../check/lattice-model.ts';
 import { perWrite, type WriteJudge } from '../check/writes.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -90,16 +89,6 @@ function isMadeOf(value: Json, sources: readonly (Json | undefined)[]): boolean 
 
 function includes(schema: Schema, upper: Record, lower: Record): boolean {
   return upper.fields === lower.fields || lacking(schema, upper, lower) === undefined;
-}
-
-/** The first field in which `upper` is not at least `lower`. A tombstone has only two. */
-function lacking(schema: Schema, upper: Record, lower: Record): string | undefined {
-  const { kind } = upper;
-  if (!schema.isTombstone(upper)) return lowered(schema, kind, lower.fields, upper.fields);
-  return ['deleted', 'born'].find((field) => {
-    const [a, b] = [lower.fields[field], upper.fields[field]];
-    return a !== undefined && (b === undefined || !isAtMost(schema, kind, field, a, b));
-  });
 }
 
 function isSameWrite({ dot: a }: Record, { dot: b }: Record): boolean {

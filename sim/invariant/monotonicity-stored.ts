@@ -1,11 +1,11 @@
 // Checks that no field of a stored record ever regresses, through a local write or a merge.
 // Detects: a status that goes back, a first-writer-wins register replaced by a later write, a
-// dropped field, a record stored and removed in the same commit.
+// dropped field, a tombstone replaced by a later one, a record stored and removed in the same commit.
 // Misses: what clients are shown (monotonicity-seen.ts). Allows: replaced disks.
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import type { Checker, Finding } from '../check/checker.ts';
-import { lowered } from '../check/content.ts';
+import { lacking } from '../check/content.ts';
 import { about, recordText } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -30,7 +30,7 @@ export function monotonicityStored(): Checker {
           const before = own.get(key);
           own.set(key, record);
           if (before === undefined) continue;
-          const field = lowered(world.schema, record.kind, before.fields, record.fields);
+          const field = lacking(world.schema, record, before);
           if (field !== undefined) {
             finding ??= steppedBack(world, observation.node, before, record, field);
           }

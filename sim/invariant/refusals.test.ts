@@ -1,6 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Effect } from '../../core/contract/effect.ts';
+import type { Input } from '../../core/modules.ts';
 import { noteRequest } from '../actor/exchange-facts.ts';
 import { History, refusal, status } from '../testing/history.ts';
 import { refusals } from './refusals.ts';
@@ -16,13 +17,17 @@ function wanted(): History {
 }
 
 /** Node 1 is asked, does this, and says that there is no such order. */
-function refuse(history: History, meanwhile: readonly Effect[] = []): readonly string[] {
+function refuse(
+  history: History,
+  meanwhile: readonly Effect[] = [],
+  then: Input = { kind: 'tick' },
+): readonly string[] {
   const web = { method: 'POST', target: '/acme/order/o', contentType: '', body: '' };
   const facts = { route: 'order', ids: ['o'], isGenuine: true, nonce: 'n', account: 'a' };
   noteRequest(web, { ...facts, thumbprint: undefined, payload: undefined, bend: undefined });
   history.step(1, { kind: 'request', request: 7, web, entropy: new Uint8Array(32) }, meanwhile);
   const response = refusal('order', 404, 'malformed');
-  history.step(1, { kind: 'tick' }, [{ kind: 'respond', request: 7, response }]);
+  history.step(1, then, [{ kind: 'respond', request: 7, response }]);
   return history.promises;
 }
 
@@ -31,8 +36,14 @@ test('a refusal without asking the node that has it is found', () => {
   assert.equal(refuse(wanted()), [promise]);
 });
 
-test('a refusal after asking is right', () => {
-  assert.equal(refuse(wanted(), [ASK]), []);
+test('a refusal needs the answer to a request that was sent after the client asked', () => {
+  const answer: Input = { kind: 'sync-response', from: 'n0', page: null };
+  assert.equal(refuse(wanted(), [ASK], answer), []);
+  assert.is(refuse(wanted(), [ASK]).length, 1);
+  const early = wanted();
+  early.step(1, { kind: 'tick' }, [ASK]);
+  assert.is(refuse(early, [], answer).length, 1);
+  assert.equal([early.findings[0]!.nodes, early.findings[0]!.record], [[1, 0], 'order/o']);
 });
 
 test('a peer that did not answer last time need not be asked', () => {

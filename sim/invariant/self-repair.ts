@@ -10,7 +10,7 @@ const PROMISE = 'a healthy replica never needs repair';
 type Cause = 'damage' | 'replacement';
 
 /** By coverage mark. */
-const REPAIRS: ReadonlyMap<string, readonly [cause: Cause, what: string]> = new Map([
+export const REPAIRS: ReadonlyMap<string, readonly [cause: Cause, what: string]> = new Map([
   ['a count found other records', ['damage', 'finds in a scrub that its digest was wrong']],
   ['a divergence was noticed', ['damage', 'finds that a peer with its vector has another digest']],
   ['a new incarnation was taken', ['replacement', 'finds that it has lost its own writes']],

@@ -4,10 +4,10 @@
 // after which the record would look new. Misses: a clock that is ahead on this node only; the
 // removal of live records (deletions.ts).
 
-import { type Timestamp, timestampMs } from '../../core/crdt/hlc.ts';
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import { dotFromText } from '../../core/crdt/version-vector.ts';
 import type { Checker, Finding } from '../check/checker.ts';
+import { deletedMs } from '../check/content.ts';
 import { about, floorOf, recordText, seenOf } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -59,7 +59,7 @@ function judge(
   };
   const { disk } = world.nodes[node]!;
   const { dot, fields } = tombstone;
-  const ageMs = nowMs - timestampMs((fields['deleted'] as { readonly at: Timestamp }).at);
+  const ageMs = nowMs - deletedMs(tombstone);
   const ttlMs = world.options.tombstoneTtlSecs * 1000;
   if (ageMs < ttlMs) {
     return found('a tombstone is kept for its TTL', `after ${ageMs} ms of a TTL of ${ttlMs} ms`);

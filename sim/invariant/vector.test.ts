@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { History, status } from '../testing/history.ts';
+import { History, record, stamp, status } from '../testing/history.ts';
 import { vector } from './vector.ts';
 
 test('a vector that covers an event without its content is seen', () => {
@@ -26,6 +26,19 @@ test('holding more than the event is right; each event is looked at once', () =>
   history.commit(0, [status('order/b', 'pending', 'n0.1', 2)]);
   history.commit(1, [status('order/b', 'pending', 'n0.1', 2)], { 'replica/seen/n0.1': '2' });
   assert.equal(history.findings, []);
+});
+
+test('a deleted record may be missing only if the GC watermark covers its tombstone', () => {
+  const counts = [{ 'replica/floor/n0.1': '2' }, {}].map((floor) => {
+    const history = new History(vector());
+    history.commit(0, [status('operator/a', 'active')]);
+    history.commit(0, [
+      record('operator/a', { deleted: { at: stamp(0), value: true } }, 'n0.1', 2),
+    ]);
+    history.commit(1, [], { 'replica/seen/n0.1': '2', ...floor });
+    return history.findings.length;
+  });
+  assert.equal(counts, [0, 1]);
 });
 
 test.run();

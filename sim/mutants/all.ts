@@ -5,6 +5,7 @@ import type { Options } from '../plan/options.ts';
 import { quiet } from '../plan/options.ts';
 import { CLOCK } from './clock.ts';
 import { CLUSTER } from './cluster.ts';
+import { COMMITS } from './commits.ts';
 import { CRL } from './crl.ts';
 import { EXCHANGE } from './exchange.ts';
 import { GUARDS } from './guards.ts';
@@ -38,6 +39,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...ROLLOVER,
   ...KV_MUTANTS,
   ...JOBS,
+  ...COMMITS,
 ];
 
 /** Forty seconds of two busy nodes. Each mutant adds only the faults that it needs. */

@@ -15,7 +15,7 @@ import { quiet } from '../plan/options.ts';
 import { POLICY } from '../world/build.ts';
 import { Disk } from '../world/disk.ts';
 import { VoteFile } from '../world/log-key.ts';
-import type { Observation } from '../world/observation.ts';
+import type { DiskExchange, Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 export class History {
@@ -111,13 +111,13 @@ export class History {
   }
 
   /** The disk is another from now on. */
-  exchange(node: number, records: readonly Record[] = []): void {
+  exchange(node: number, records: readonly Record[] = [], how: DiskExchange = 'restored'): void {
     const disk = new Disk();
     const origin = new Map([['replica/origin', `n${node}.1`]]);
     disk.apply({ records, forget: [], metadata: origin });
     this.disks[node] = disk;
     const atUs = ++this.#atUs;
-    this.see({ kind: 'disk', atUs, node, how: 'restored', disk, ofUs: 0 });
+    this.see({ kind: 'disk', atUs, node, how, disk, ofUs: 0 });
   }
 
   step(node: number, input: Input, effects: readonly Effect[] = [], monoMs: number = 1): void {
@@ -129,6 +129,15 @@ export class History {
   writes(node: number, records: readonly Record[], monoMs: number): void {
     const effect: Effect = { kind: 'persist', records, forget: [], metadata: new Map() };
     this.step(node, { kind: 'tick' }, [effect], monoMs);
+  }
+
+  /** A step that stores these as the result of a merge. */
+  merges(node: number, records: readonly Record[]): void {
+    const effect: Effect = { kind: 'persist', records, forget: [], metadata: new Map() };
+    this.step(node, { kind: 'tick' }, [
+      effect,
+      { kind: 'mark', name: 'records merged from a peer' },
+    ]);
   }
 
   visible(node: number, effect: Effect): void {
@@ -163,6 +172,11 @@ export class History {
   exchangeOf(node: number, web: WebRequest, response: WebResponse): void {
     this.reply(node, this.call(node, web), response);
   }
+}
+
+/** A timestamp `ms` after the start of a run. */
+export function stamp(ms: number, node: string = 'n0'): string {
+  return `${(EPOCH_MS + ms).toString(16).padStart(12, '0')}-0000-${node}`;
 }
 
 /** A record of an origin's event. */

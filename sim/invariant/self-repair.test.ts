@@ -1,0 +1,27 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { MARKS } from '../check/marks.ts';
+import { History } from '../testing/history.ts';
+import type { DiskExchange } from '../world/observation.ts';
+import { REPAIRS, selfRepair } from './self-repair.ts';
+
+function isReported(name: string, after?: DiskExchange): boolean {
+  const history = new History(selfRepair());
+  if (after !== undefined) history.exchange(1, [], after);
+  history.see({ kind: 'mark', atUs: 1, node: 0, name });
+  return history.findings.length > 0;
+}
+
+test('each repair has a coverage mark, and is a violation without a fault', () => {
+  for (const name of REPAIRS.keys())
+    assert.ok(Object.hasOwn(MARKS, name) && isReported(name), name);
+  assert.not(isReported('records were counted'));
+});
+
+test('only damage explains a divergence, and any other disk explains lost writes', () => {
+  assert.not(isReported('a divergence was noticed', 'damaged'));
+  assert.ok(isReported('a divergence was noticed', 'restored'));
+  assert.not(isReported('a new incarnation was taken', 'restored'));
+});
+
+test.run();

@@ -1,0 +1,234 @@
+// Mutants for the checkers that judge each write or commit, the freshness of answers, and storms.
+// Most of these defects heal themselves or cost only time, so the end of a run does not show them.
+// The rules in mutant.ts apply.
+
+import { HLC_ZERO, nextTimestamp } from '../../core/crdt/hlc.ts';
+import { LATTICES, type Lease } from '../../core/crdt/lattice.ts';
+import { Barrier } from '../../core/gossip/barrier.ts';
+import { ExpiryClock } from '../../core/gossip/expiry-clock.ts';
+import { Peers } from '../../core/gossip/peers.ts';
+import { Leases } from '../../core/lease/leases.ts';
+import type { Json } from '../../core/lib/json.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
+import type { Input } from '../../core/modules.ts';
+import { State } from '../../core/runtime/state.ts';
+import type { Options } from '../plan/options.ts';
+import {
+  AS_IT_IS,
+  type Damage,
+  everyNth,
+  type Mutant,
+  membersOf,
+  onEffect,
+  onRecord,
+  onStep,
+  onTell,
+  type Patch,
+  pageIn,
+  patch,
+} from './mutant.ts';
+
+/** Long enough for two sweeps: the first only reports the node's expiry clock to its peers. */
+const SWEEPING: Partial<Options> = { safetySecs: 1300, flowsPerHour: 30, gossipIntervalMs: 30_000 };
+const BARRIERS: Partial<Options> = { nodes: 3, delayUs: 50_000, gossipIntervalMs: 200 };
+
+export const COMMITS: readonly Mutant[] = [
+  {
+    name: 'some changes of the digest are not stored',
+    what: 'every seventh digest update is left out of its commit, and the next one hides that',
+    catchers: ['digests'],
+    seeds: 1,
+    build: withoutMetadata('replica/digest/', () => everyNth(7)),
+  },
+  {
+    name: 'dots beyond the vector are not stored',
+    what: 'after a partial delta, the metadata does not show that orphans may exist',
+    catchers: ['watermarks'],
+    seeds: 1,
+    options: { pageRecords: 2 },
+    build: withoutMetadata('replica/ahead/'),
+  },
+  {
+    name: 'a new incarnation drops the last one from the vector',
+    what: 'the commit at a start does not keep the sequence number of the previous origin',
+    catchers: ['watermarks'],
+    seeds: 2,
+    options: { crashesPerHour: 400 },
+    build: withoutMetadata('replica/seen/', () => (input) => input.kind === 'boot'),
+  },
+  {
+    name: 'tombstones are purged before their TTL',
+    what: 'the expiry clock is a week ahead',
+    workload: 'kv',
+    catchers: ['tombstones'],
+    seeds: 1,
+    options: SWEEPING,
+    build: AS_IT_IS,
+    patches: [expiryClockAhead(7 * DAY_MS)],
+  },
+  {
+    name: 'a purge does not raise the GC watermark',
+    what: 'the watermark is left out of the commit that removes the tombstones',
+    workload: 'kv',
+    catchers: ['tombstones'],
+    seeds: 1,
+    options: { ...SWEEPING, tombstoneTtlSecs: 60 },
+    build: withoutMetadata('replica/floor/'),
+    patches: [expiryClockAhead(0)],
+  },
+  {
+    name: 'a merge keeps the local status',
+    what: 'all other fields of the peer’s version are merged',
+    catchers: ['merges'],
+    seeds: 1,
+    build: onRecord((record, input, { machine }) => {
+      const status = pageIn(input) && machine.disk.get(record.kind, record.id)?.fields['status'];
+      return status ? { ...record, fields: { ...record.fields, status } } : record;
+    }),
+  },
+  {
+    name: 'the later of two claims wins a lease',
+    what: 'the lattice itself is wrong on every node, so the nodes still converge',
+    workload: 'kv',
+    catchers: ['monotonicity-stored', 'vector'],
+    seeds: 3,
+    options: { nodes: 3, flowsPerHour: 3600, ownershipTtlSecs: 2, delayUs: 500_000 },
+    build: AS_IT_IS,
+    patches: [laterClaimWins],
+  },
+  {
+    name: 'timestamps come from the wall clock alone',
+    what: 'a write can be stamped earlier than one that its node has merged',
+    workload: 'kv',
+    catchers: ['timestamps'],
+    seeds: 2,
+    options: { skewMs: 60_000 },
+    build: AS_IT_IS,
+    patches: [
+      patch(State, 'nextTimestamp', () => {
+        return function (this: State<never>) {
+          const { node } = this.options as { readonly node: string };
+          return nextTimestamp(HLC_ZERO, this.now.wallMs, node)[0];
+        };
+      }),
+    ],
+  },
+  {
+    name: 'a claim skips an epoch',
+    what: 'it would beat a concurrent claim that was made earlier',
+    catchers: ['lease-epochs'],
+    seeds: 1,
+    build: AS_IT_IS,
+    patches: [
+      patch(Leases, 'step', (real) => {
+        return function (this: Leases, monoMs, input) {
+          return real.call(this, monoMs, input).map((effect) => {
+            if (effect.kind !== 'write' || input.kind !== 'claim') return effect;
+            const [[field, lease]] = Object.entries(effect.fields) as [[string, Lease]];
+            return { ...effect, fields: { [field]: { ...lease, epoch: lease.epoch + 1 } } };
+          });
+        };
+      }),
+    ],
+  },
+  {
+    name: 'a delta carries a wrong digest',
+    what: 'equal replicas look diverged, and a needless full sync finds nothing',
+    catchers: ['self-repair'],
+    seeds: 1,
+    build: onTell((page) => {
+      const complete = membersOf(page['complete']);
+      const digest = { ...membersOf(complete?.['digest']), sum: '1'.repeat(32) };
+      return complete === undefined ? page : { ...page, complete: { ...complete, digest } };
+    }),
+  },
+  {
+    name: 'a voter keeps its promise in memory only',
+    what: 'a promise for the log does not reach the disk before a batch is accepted',
+    catchers: ['log-votes'],
+    seeds: 2,
+    options: { nodes: 3, logSecs: 1 },
+    build: onEffect(() => (effect) => {
+      if (effect.kind !== 'persist' || effect.local === undefined) return [effect];
+      const local = effect.local.filter(({ kind, fields }) => {
+        const votes = kind === 'log.votes' ? membersOf(fields['votes']) : undefined;
+        return votes === undefined || votes['promised'] === null || votes['accepted'] !== null;
+      });
+      return [{ ...effect, local }];
+    }),
+  },
+  {
+    name: 'a barrier counts a sync that was already in flight',
+    what: 'the response may have been built before the client’s write',
+    catchers: ['barriers', 'last-words', 'refusals'],
+    seeds: 6,
+    options: BARRIERS,
+    build: AS_IT_IS,
+    patches: [
+      patch(Barrier, 'begin', (real) => {
+        return function (this: Barrier, monoMs, coverage, peers) {
+          real.call(this, monoMs, coverage, peers, peers);
+        };
+      }),
+    ],
+  },
+  {
+    name: 'every sync is followed by another',
+    what: 'a node asks again at once, although the delta was complete',
+    workload: 'kv',
+    catchers: ['storms'],
+    seeds: 1,
+    options: { flowsPerHour: 60 },
+    build: AS_IT_IS,
+    patches: [
+      patch(Peers, 'synced', (real) => {
+        return function (this: Peers, peer, isResponse, result, monoMs, out) {
+          real.call(this, peer, isResponse, { ...result, followUp: 'again' }, monoMs, out);
+        };
+      }),
+    ],
+  },
+  {
+    name: 'a timer is always due',
+    what: 'each tick asks for the next one at once, so virtual time stops',
+    catchers: ['storms'],
+    seeds: 1,
+    build: onStep((step) => (now, input) => {
+      const effects = step(now, input);
+      return input.kind === 'tick' ? [...effects, { kind: 'wake', monoMs: now.monoMs }] : effects;
+    }),
+  },
+];
+
+/** Leaves metadata with this prefix out of commits. `when` is called at every start. */
+function withoutMetadata(
+  prefix: string,
+  when: () => (input: Input) => boolean = () => () => true,
+): Damage {
+  return onEffect(() => {
+    const isDue = when();
+    return (effect, input) => {
+      if (effect.kind !== 'persist') return [effect];
+      const kept = [...effect.metadata].filter(([name]) => !name.startsWith(prefix));
+      const isDropped = kept.length < effect.metadata.size && isDue(input);
+      return [isDropped ? { ...effect, metadata: new Map(kept) } : effect];
+    };
+  });
+}
+
+/** The expiry clock also stops waiting for its first hours to pass. */
+function expiryClockAhead(byMs: number): Patch {
+  return patch(ExpiryClock, 'read', () => (now) => now.wallMs + byMs);
+}
+
+function laterClaimWins(): () => void {
+  const { lease } = LATTICES;
+  const real = { ...lease };
+  lease.leq = (a: Json, b: Json) => {
+    const [x, y] = [a as Lease, b as Lease];
+    const areRivals = x.epoch === y.epoch && x.claimedAt !== y.claimedAt;
+    return areRivals ? x.claimedAt < y.claimedAt : real.leq(a, b);
+  };
+  lease.join = (a, b) => (lease.leq(a, b) ? b : a);
+  return () => Object.assign(lease, real);
+}
