@@ -17,10 +17,13 @@ export interface Call<K extends Command['kind']> {
   readonly after: Lookup;
 }
 
+/** A violation, and the record that it concerns as `kind/id`. */
+export type Wrong = readonly [record: string, what: string];
+
 /** `judge` describes the violation, if there is one. `see` gets every record that a node stores. */
 export function commandChecker<K extends Command['kind']>(
   { name, promise, kind }: { readonly name: string; readonly promise: string; readonly kind: K },
-  judge: (call: Call<K>) => string | undefined,
+  judge: (call: Call<K>) => Wrong | undefined,
   see?: (record: Record) => void,
 ): Checker {
   const store = (rows: Map<string, Record>, record: Record): void => {
@@ -53,8 +56,8 @@ export function commandChecker<K extends Command['kind']>(
           const value = bodyOf(effect.response) as ValueOf<K>;
           const [before, after] = [lookupIn(previous), lookupIn(rows)];
           const wrong = judge({ command, value, wallMs: now.wallMs, before, after });
-          if (wrong)
-            finding ??= { promise, nodes: [node], explanation: [`n${node}: ${kind}: ${wrong}`] };
+          const explanation = wrong ? [`n${node}: ${kind}: ${wrong[1]}`] : [];
+          finding ??= wrong && { promise, nodes: [node], record: wrong[0], explanation };
         }
         previous = rows;
       }

@@ -41,8 +41,9 @@ export function crlEntries(): Checker {
       const crl = readCrl(input.der);
       const error = ordered && crl && errorIn(crl.revoked, ordered);
       if (error === undefined) return undefined;
-      const explanation = nodeHistory(world, node, `n${node}: CRL ${input.number} ${error}`);
-      return { promise: PROMISE, nodes: [node], explanation };
+      const [serial, what] = error;
+      const explanation = nodeHistory(world, node, `n${node}: CRL ${input.number} ${what}`);
+      return { promise: PROMISE, nodes: [node], record: `certificate/${serial}`, explanation };
     },
   };
 }
@@ -59,9 +60,15 @@ export function isLongExpired(certificate: Record | undefined, thisUpdateMs: num
   return typeof notAfterMs === 'number' && notAfterMs + 2 * DAY_MS <= thisUpdateMs;
 }
 
-function errorIn(entries: readonly CrlEntry[], { order, revoked }: Ordered): string | undefined {
-  const unmatched = new Map(entries.map((entry) => [entry.serial, entry]));
-  if (unmatched.size < entries.length) return 'lists a certificate twice';
+function errorIn(
+  entries: readonly CrlEntry[],
+  { order, revoked }: Ordered,
+): readonly [serial: string, what: string] | undefined {
+  const unmatched = new Map<string, CrlEntry>();
+  for (const entry of entries) {
+    if (unmatched.has(entry.serial)) return [entry.serial, 'lists a certificate twice'];
+    unmatched.set(entry.serial, entry);
+  }
   for (const certificate of revoked) {
     const { id } = certificate;
     if (registerMember(certificate, 'made', 'ca') !== order.ca) continue;
@@ -69,11 +76,12 @@ function errorIn(entries: readonly CrlEntry[], { order, revoked }: Ordered): str
     unmatched.delete(id);
     if (entry === undefined) {
       const wasShown = certificateSpec(certificate).notAfterMs <= order.shownMs;
-      if (!wasShown || !isLongExpired(certificate, order.thisUpdateMs)) return `omits ${id}`;
-    } else if (!matches(entry, certificate)) return `has the wrong time or reason for ${id}`;
+      if (!wasShown || !isLongExpired(certificate, order.thisUpdateMs)) return [id, `omits ${id}`];
+    } else if (!matches(entry, certificate)) return [id, `has the wrong time or reason for ${id}`];
   }
   const [extra] = unmatched.keys();
-  return extra && `lists ${extra}, which is not a revoked certificate of CA ${order.ca}`;
+  if (extra === undefined) return undefined;
+  return [extra, `lists ${extra}, which is not a revoked certificate of CA ${order.ca}`];
 }
 
 function matches({ atMs, reason }: CrlEntry, certificate: Record): boolean {

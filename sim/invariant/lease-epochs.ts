@@ -5,7 +5,7 @@
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import type { Lease } from '../../core/crdt/lattice.ts';
-import { leaseOf } from '../../core/lease/leases.ts';
+import { LEASE, leaseOf } from '../../core/lease/leases.ts';
 import type { Checker } from '../check/checker.ts';
 import { about } from '../check/explanation.ts';
 import { perWrite } from '../check/writes.ts';
@@ -20,6 +20,8 @@ export function leaseEpochs(): Checker {
         const lease = leaseOf(record);
         if (lease === undefined) continue;
         const replaced = held(record);
+        // A swept record that returns with its old lease is left to resurrection.ts.
+        if (replaced === undefined && record.kind !== LEASE.name) continue;
         const before = replaced && leaseOf(replaced);
         if (isAllowed(before, lease, world.nodes[node]!.id)) continue;
         const end = `n${node} replaces ${leaseText(before)} with ${leaseText(lease)}`;

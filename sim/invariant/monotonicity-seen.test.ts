@@ -44,7 +44,10 @@ test('what was done for an operator and is done once more went back meanwhile: t
   tell(history, 1, 1, true);
   assert.equal(history.findings, []);
   tell(history, 0, 3, true);
-  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /n0 has done deactivate a once more/);
+  assert.match(
+    history.findings[0]!.explanation.at(-1) ?? '',
+    /n0 reports deactivate a as a change/,
+  );
 });
 
 test('what was done on a disk that somebody exchanged may have to be done again', () => {

@@ -4,7 +4,7 @@
 
 import type { Reading } from '../../core/notifications/due.ts';
 import type { Checker } from '../check/checker.ts';
-import { type Call, commandChecker } from '../check/command-checker.ts';
+import { type Call, commandChecker, type Wrong } from '../check/command-checker.ts';
 
 const PROMISE = 'a problem is reported once, and again only after it was over';
 
@@ -12,16 +12,18 @@ export function notifications(): Checker {
   return commandChecker({ name: 'notifications', promise: PROMISE, kind: 'due-notices' }, judge);
 }
 
-function judge({ command, value, after }: Call<'due-notices'>): string | undefined {
+function judge({ command, value, after }: Call<'due-notices'>): Wrong | undefined {
   for (const [id, reading] of Object.entries(command.readings)) {
     const key = `${command.way}/${id}`;
     const { told = 0, over = 0 } = after('notice', key)?.fields ?? {};
     const isSent = Math.max(Number(told), command.unsaved[key] ?? 0) > Number(over);
     const [isFailing, isHealthy] = verdictOn(reading);
+    const wrong = (what: string): Wrong => [`notice/${key}`, `${id} is ${what}`];
     const isDue = value.due.some((one) => one.id === id);
-    if (isDue !== (isFailing && !isSent)) return `${id} is ${isDue ? 'wrongly due' : 'not sent'}`;
+    if (isDue !== (isFailing && !isSent)) return wrong(isDue ? 'wrongly due' : 'not sent');
     const isOver = value.over.includes(id);
-    if (isOver !== (isHealthy && isSent)) return `${id} is ${isOver ? 'wrongly' : 'not'} over`;
+    if (isOver !== (isHealthy && isSent))
+      return wrong(isOver ? 'wrongly resolved' : 'not resolved');
   }
   return undefined;
 }

@@ -34,7 +34,7 @@ test('contacts that were written and are not there are seen', () => {
   const history = new History(readYourWrites());
   history.exchangeOf(0, ask('account', 'a', { contact: ['x'] }), account('x'));
   history.exchangeOf(0, ask('account', 'a'), account('y'));
-  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /told of contacts/);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /acknowledged the contacts/);
 });
 
 test('an account that is unknown later is seen, when it asks for itself', () => {

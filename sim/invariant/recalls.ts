@@ -6,7 +6,7 @@ import type { Record } from '../../core/crdt/record.ts';
 import { recallOf, replacedMsOf } from '../../core/object/recall.ts';
 import { certificateSpec, issuedMsOf } from '../../core/object/records.ts';
 import type { Checker } from '../check/checker.ts';
-import { type Call, commandChecker } from '../check/command-checker.ts';
+import { type Call, commandChecker, type Wrong } from '../check/command-checker.ts';
 
 type Advance = Call<'advance-recalls'>;
 
@@ -19,8 +19,11 @@ export function recalls(): Checker {
   return commandChecker(
     { name: 'recalls', promise: PROMISE, kind: 'advance-recalls' },
     (call) => {
-      const wrong = call.command.serials.map((serial) => wrongOutcome(call, serial));
-      return wrong.find(Boolean) ?? wrongReplacement(call, versions);
+      for (const serial of call.command.serials) {
+        const what = wrongOutcome(call, serial);
+        if (what !== undefined) return [`certificate/${serial}`, what];
+      }
+      return wrongReplacement(call, versions);
     },
     (record) => {
       if (record.kind === 'certificate' && record.fields['made']) versions.add(record);
@@ -46,7 +49,7 @@ function wrongOutcome(call: Advance, serial: string): string | undefined {
   return isDue ? `${serial} is due and stays valid` : `${serial} is revoked early`;
 }
 
-function wrongReplacement(call: Advance, versions: ReadonlySet<Record>): string | undefined {
+function wrongReplacement(call: Advance, versions: ReadonlySet<Record>): Wrong | undefined {
   const noted = call.command.serials.flatMap((serial) => {
     const [was, is] = [call.before('certificate', serial), call.after('certificate', serial)];
     const isNoted = was && is && replacedMsOf(was) === undefined && replacedMsOf(is) !== undefined;
@@ -58,7 +61,9 @@ function wrongReplacement(call: Advance, versions: ReadonlySet<Record>): string 
     const sinceMs = Math.min(...all.map((one) => recallOf(one)?.atMs ?? Infinity));
     const later = all.filter((one) => !old.has(one.id) && issuedMsOf(one) >= sinceMs);
     const { size } = new Set(later.map(({ id }) => id));
-    if (size < old.size) return `${[...old].join(', ')} count as replaced by ${size} certificates`;
+    if (size >= old.size) continue;
+    const what = `${[...old].join(', ')} count as replaced by ${size} certificates`;
+    return [`certificate/${[...old][0]}`, what];
   }
   return undefined;
 }

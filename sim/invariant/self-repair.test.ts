@@ -1,6 +1,5 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { MARKS } from '../check/marks.ts';
 import { History } from '../testing/history.ts';
 import type { DiskExchange } from '../world/observation.ts';
 import { REPAIRS, selfRepair } from './self-repair.ts';
@@ -9,12 +8,12 @@ function isReported(name: string, after?: DiskExchange): boolean {
   const history = new History(selfRepair());
   if (after !== undefined) history.exchange(1, [], after);
   history.see({ kind: 'mark', atUs: 1, node: 0, name });
+  history.see({ kind: 'phase', atUs: 2, phase: 'end' });
   return history.findings.length > 0;
 }
 
-test('each repair has a coverage mark, and is a violation without a fault', () => {
-  for (const name of REPAIRS.keys())
-    assert.ok(Object.hasOwn(MARKS, name) && isReported(name), name);
+test('each repair is a violation without a fault', () => {
+  for (const name of REPAIRS.keys()) assert.ok(isReported(name), name);
   assert.not(isReported('records were counted'));
 });
 

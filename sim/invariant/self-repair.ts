@@ -2,8 +2,8 @@
 // sync and a new incarnation also heal the effects of bugs, which would then go unnoticed.
 // Allows: a digest mismatch after disk damage; lost writes of its own after any disk replacement.
 
-import type { Checker } from '../check/checker.ts';
-import { nodeHistory } from '../check/explanation.ts';
+import type { Checker, Finding } from '../check/checker.ts';
+import { nodeHistory, timeText } from '../check/explanation.ts';
 
 const PROMISE = 'a healthy replica never needs repair';
 
@@ -19,11 +19,23 @@ export const REPAIRS: ReadonlyMap<string, readonly [cause: Cause, what: string]>
 
 export function selfRepair(): Checker {
   const causes = new Set<Cause>();
+  /**
+   * Reported when its node next sends something. By then the merge that led to the repair is durable,
+   * and a checker that can name the record has had its turn.
+   */
+  let pending: Finding | undefined;
+  const take = (): Finding | undefined => {
+    const finding = pending;
+    pending = undefined;
+    return finding;
+  };
   return {
     name: 'self-repair',
     believesPeers: true,
-    watches: ['disk', 'mark'],
+    watches: ['disk', 'mark', 'sent', 'phase'],
     observe: (seen, world) => {
+      if (seen.kind === 'sent') return seen.message.from === pending?.nodes[0] ? take() : undefined;
+      if (seen.kind === 'phase') return take();
       if (seen.kind === 'disk') {
         causes.add('replacement');
         if (seen.how === 'damaged') causes.add('damage');
@@ -32,8 +44,9 @@ export function selfRepair(): Checker {
       const repair = REPAIRS.get(seen.name);
       if (repair === undefined || causes.has(repair[0])) return undefined;
       const [{ node }, [cause, what]] = [seen, repair];
-      const end = `n${node} ${what}, although the run has had no disk ${cause}`;
-      return { promise: PROMISE, nodes: [node], explanation: nodeHistory(world, node, end) };
+      const end = `${timeText(seen.atUs)} n${node} ${what}, although the run has had no disk ${cause}`;
+      pending ??= { promise: PROMISE, nodes: [node], explanation: nodeHistory(world, node, end) };
+      return undefined;
     },
   };
 }

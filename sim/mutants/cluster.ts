@@ -121,7 +121,7 @@ export const CLUSTER: readonly Mutant[] = [
   {
     name: 'nobody is asked before a refusal',
     what: 'a wave of asks is over as soon as a request waits for it, and asks nobody',
-    catchers: ['last-words', 'sessions'],
+    catchers: ['barriers', 'last-words', 'sessions'],
     seeds: 32,
     options: HASTY,
     build: AS_IT_IS,
@@ -130,7 +130,7 @@ export const CLUSTER: readonly Mutant[] = [
   {
     name: 'beside an older node nobody is asked before a refusal',
     what: 'as above, where requests cannot be handed on to the maker of an object',
-    catchers: ['refusals'],
+    catchers: ['barriers', 'refusals'],
     seeds: 32,
     options: { ...HASTY, older: 1 },
     build: AS_IT_IS,
@@ -224,7 +224,7 @@ export const CLUSTER: readonly Mutant[] = [
   {
     name: 'counting skips a page',
     what: 'of a database without a digest the records of one origin are left out of it',
-    catchers: ['convergence', 'answers', 'monotonicity-stored'],
+    catchers: ['digests', 'convergence', 'answers', 'monotonicity-stored'],
     seeds: 3,
     options: { crashesPerHour: 600, faultSecs: 1 },
     basis: (sound) => ({

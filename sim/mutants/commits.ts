@@ -30,7 +30,8 @@ import {
 
 /** Long enough for two sweeps: the first only reports the node's expiry clock to its peers. */
 const SWEEPING: Partial<Options> = { safetySecs: 1300, flowsPerHour: 30, gossipIntervalMs: 30_000 };
-const BARRIERS: Partial<Options> = { nodes: 3, delayUs: 50_000, gossipIntervalMs: 200 };
+/** A sync is nearly always in flight. */
+const BARRIERS: Partial<Options> = { delayUs: 100_000, gossipIntervalMs: 200, flowsPerHour: 3600 };
 
 export const COMMITS: readonly Mutant[] = [
   {

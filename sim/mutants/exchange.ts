@@ -109,7 +109,7 @@ export const EXCHANGE: readonly Mutant[] = [
   {
     name: 'a peer is taken to have seen more than it has',
     what: 'every ask is answered as if its sender had seen all that the answering node has',
-    catchers: ['liveness: convergence', 'liveness: nodes', 'liveness: clients', 'vector'],
+    catchers: ['storms', 'liveness: convergence', 'liveness: nodes', 'liveness: clients', 'vector'],
     seeds: 4,
     // Pushed records still arrive, as long as they fit in one delta.
     options: { pageRecords: 2 },
@@ -134,7 +134,7 @@ export const EXCHANGE: readonly Mutant[] = [
   {
     name: 'each receiver clamps stamps to its own clock',
     what: 'stamps ahead of the receiver’s wall clock are replaced by its present moment',
-    catchers: ['dots', 'vector', 'convergence'],
+    catchers: ['merges', 'dots', 'vector', 'convergence'],
     seeds: 3,
     failure: 6,
     options: { skewMs: 600_000 },

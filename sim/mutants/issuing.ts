@@ -151,7 +151,7 @@ export const ISSUING: readonly Mutant[] = [
   {
     name: 'a revocation is acknowledged and dropped',
     what: 'a revoked certificate goes to the disk as valid',
-    catchers: ['crl', 'answers', 'dots'],
+    catchers: ['digests', 'crl', 'answers', 'dots'],
     seeds: 2,
     build: onRecord(unrevoked),
   },

@@ -22,7 +22,7 @@ export const LOG: readonly Mutant[] = [
   {
     name: 'a refusal counts as a vote for the log',
     what: 'whatever a voter answers is read as agreement',
-    catchers: ['log-majority', 'log-content'],
+    catchers: ['log-votes', 'log-majority', 'log-content'],
     seeds: 10,
     options: { ...OPTIONS, partitionsPerHour: 400, crashesPerHour: 200, faultSecs: 3 },
     build: onInput((input, { machine }) => {

@@ -40,7 +40,7 @@ export const STORAGE: readonly Mutant[] = [
   {
     name: 'a commit is torn',
     what: 'of each tenth commit the second half of the records is not written',
-    catchers: ['durability', 'durable-before-visible', 'vector'],
+    catchers: ['digests', 'durability', 'durable-before-visible', 'vector'],
     seeds: 1,
     build: (sound) => {
       const isTorn = everyNth(10);
@@ -62,7 +62,14 @@ export const STORAGE: readonly Mutant[] = [
   {
     name: 'a restart forgets what the replica was',
     what: 'the facts beside the records are gone when a process starts again',
-    catchers: ['convergence', 'vector', 'durability', 'answers', 'monotonicity-stored'],
+    catchers: [
+      'watermarks',
+      'convergence',
+      'vector',
+      'durability',
+      'answers',
+      'monotonicity-stored',
+    ],
     seeds: 3,
     options: CRASHES,
     build: (sound) => ({
@@ -79,7 +86,7 @@ export const STORAGE: readonly Mutant[] = [
   {
     name: 'records are persisted without their facts',
     what: 'a commit of records leaves out what the replica is beside them',
-    catchers: ['durable-before-visible', 'vector'],
+    catchers: ['digests', 'durable-before-visible', 'vector'],
     seeds: 1,
     build: onEffect(() => (effect) => {
       if (effect.kind !== 'persist' || effect.records.length === 0) return [effect];
@@ -131,7 +138,14 @@ export const STORAGE: readonly Mutant[] = [
   {
     name: 'reads return stale rows',
     what: 'a load brings the version before the last one',
-    catchers: ['monotonicity-stored', 'answers', 'dots', 'convergence', 'liveness: clients'],
+    catchers: [
+      'self-repair',
+      'monotonicity-stored',
+      'answers',
+      'dots',
+      'convergence',
+      'liveness: clients',
+    ],
     seeds: 2,
     options: { cacheRecords: 32 },
     build: onStep(readsStale),
