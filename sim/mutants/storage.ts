@@ -139,7 +139,7 @@ export const STORAGE: readonly Mutant[] = [
     name: 'reads return stale rows',
     what: 'a load brings the version before the last one',
     catchers: [
-      'self-repair',
+      'digests',
       'monotonicity-stored',
       'answers',
       'dots',
