@@ -20,9 +20,9 @@ export interface Gauges {
 }
 
 export class Node extends Runtime<Akamu, Command> {
-  constructor(options: NodeOptions) {
+  constructor(options: NodeOptions, registry = REGISTRY) {
     super(
-      REGISTRY,
+      registry,
       options,
       options.nonces.boot.reduce((sum, byte) => (sum * 256 + byte) >>> 0, 0),
     );

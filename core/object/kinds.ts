@@ -42,7 +42,7 @@ const typed = object({ type: text, value: text });
 const challenge = field.status('pending', 'processing', 'valid', 'invalid');
 
 /** A name of a known type must be canonical, because it goes into validations and certificates. */
-function identifier(value: unknown): value is Identifier {
+export function identifier(value: unknown): value is Identifier {
   if (!typed(value)) return false;
   const reading = readIdentifier(value);
   if (!reading.ok) return reading.problem === 'unsupportedIdentifier';

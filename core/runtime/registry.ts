@@ -22,10 +22,12 @@ export class Registry<A extends App> {
   readonly work: ReadonlyMap<string, Work<A>>;
   readonly #leases: ReadonlyMap<string, ((tx: Transaction<A>, key: RecordKey) => void) | null>;
 
-  constructor(modules: readonly Module<A>[]) {
+  /** The simulator passes the `schema` of an earlier release in place of the modules' own. */
+  constructor(modules: readonly Module<A>[], schema?: Schema) {
     const work = modules.flatMap(({ work = [] }) => work);
     this.modules = modules;
-    this.schema = new Schema([NODE, LEASE, ...modules.flatMap(({ kinds = [] }) => kinds)]);
+    this.schema =
+      schema ?? new Schema([NODE, LEASE, ...modules.flatMap(({ kinds = [] }) => kinds)]);
     this.commands = merged(modules.flatMap(({ commands = {} }) => Object.entries(commands)));
     const jobs = modules.flatMap(({ jobs = {} }) => Object.entries(jobs));
     this.jobs = merged([...jobs, ...runtimeJobs(this.schema, work)]);

@@ -10,6 +10,8 @@ import type { Now } from '../../core/lib/time.ts';
 import { Admission, type Hello, type LocalNode } from '../../core/runtime/admission.ts';
 import { Exchanges, type StartTimer } from '../../core/runtime/exchanges.ts';
 import type { Endpoint } from '../plan/plan.ts';
+import { asSentBy, isReadable, knowsCall } from '../release/messages.ts';
+import { type Release, releaseAt } from '../release/release.ts';
 import type { Connections } from './connections.ts';
 import type { Environment } from './environment.ts';
 import type { Content, ContentOf, PeerContent } from './message.ts';
@@ -36,6 +38,7 @@ export class Peers {
   readonly #env: Environment;
   readonly #owner: Owner;
   readonly #admission: Admission;
+  readonly #release: Release | undefined;
   /** Outgoing calls. A handshake ends with the peer's hello. */
   readonly #calls: Exchanges<CallOutcome | Hello>;
   /** Forwarded requests that were accepted. Duplicates are dropped, as by the replay guard. */
@@ -44,6 +47,7 @@ export class Peers {
   constructor(env: Environment, owner: Owner) {
     this.#env = env;
     this.#owner = owner;
+    this.#release = releaseAt(owner.index, env.options, env.queue.nowUs);
     this.#admission = new Admission(owner);
     this.#calls = new Exchanges(owner.startTimer, Number.POSITIVE_INFINITY);
   }
@@ -54,6 +58,11 @@ export class Peers {
   }
 
   call(call: PeerCall, done: (outcome: CallOutcome) => void): void {
+    if (!knowsCall(this.#release, call.kind)) {
+      // Nothing is sent. The core falls back to what this release did without the call.
+      this.#owner.startTimer(0, () => done({ ...LOST, why: 'not understood' }));
+      return;
+    }
     const isShort = call.kind === 'relay' || call.kind === 'poll';
     const to = this.#env.nodeIndex(call.url.slice(URL_PREFIX.length));
     const ours = call.kind === 'send-handshake' ? this.#admission.hello(call.url) : undefined;
@@ -141,7 +150,7 @@ export class Peers {
     const isForOther = content.kind === 'poll' && content.peer !== this.#env.idOf(index);
     if (isForOther || this.#rejects(to, 'request', content)) {
       this.#send(to, { kind: 'unreachable', exchange, boot });
-    } else if (content.kind === 'poll' && index < this.#env.options.older) {
+    } else if (!knowsCall(this.#release, content.kind)) {
       this.#send(to, { kind: 'misunderstood', exchange, boot });
     } else {
       host.serve(requestOf(from, content), (outcome) => {
@@ -169,12 +178,11 @@ export class Peers {
         issuedMs: this.#owner.now().wallMs,
       });
     };
-    const { older } = this.#env.options;
     const name = `${to} ${boot} ${exchange}`;
     if (this.#relays.has(name)) return;
     if (toBoot !== this.#owner.boot || this.#rejects(to, 'request', content)) {
       this.#send(to, { kind: 'unreachable', exchange, boot });
-    } else if (this.#owner.index < older || to < older) respond('not understood');
+    } else if (!knowsCall(this.#release, 'relay')) respond('not understood');
     else {
       this.#relays.add(name);
       this.#owner.connections.accept(web, respond, { via: { from: this.#env.idOf(to), isSpent } });
@@ -192,14 +200,17 @@ export class Peers {
   #rejects(
     from: Endpoint,
     what: 'request' | 'response',
-    { issuedMs, sealedTo }: { readonly issuedMs: number; readonly sealedTo?: string | null },
+    content: Extract<PeerContent, { readonly issuedMs: number }>,
   ): boolean {
+    const { issuedMs } = content;
+    const sealedTo = 'sealedTo' in content ? content.sealedTo : null;
     let reason: string | undefined = this.#admission.rejection(this.#env.idOf(from), what);
-    if (sealedTo != null && !opens(this.#owner.keys(), sealedTo)) {
+    if (sealedTo !== null && !opens(this.#owner.keys(), sealedTo)) {
       reason ??= 'sealed to a key that is gone';
     }
     const skewMs = Math.abs(issuedMs - this.#owner.now().wallMs);
     if (skewMs > this.#env.options.clockToleranceSecs * 1000) reason ??= 'clocks differ';
+    if (!isReadable(this.#release, content)) reason ??= 'unknown members';
     if (reason !== undefined) this.#env.mark(`a message was refused: ${reason}`, this.#owner.index);
     return reason !== undefined;
   }
@@ -210,7 +221,7 @@ export class Peers {
   }
 
   #send(to: Endpoint, content: Content): void {
-    this.#env.network.send(this.#owner.index, to, content);
+    this.#env.network.send(this.#owner.index, to, asSentBy(this.#release, content));
   }
 }
 

@@ -1,0 +1,108 @@
+// The modules of a node that runs an earlier release. The handlers are the current ones, but the
+// node validates and merges with the release's schema, and has only the release's commands.
+// Invariant: a handler neither reads nor changes a kind or field that the release does not know.
+// Replication still stores and forwards them, as the release did.
+
+import type { Akamu, Module, Transaction } from '../../core/contract/akamu.ts';
+import type { Kind } from '../../core/crdt/kind.ts';
+import { type Fields, isLocal } from '../../core/crdt/record.ts';
+import { Schema } from '../../core/crdt/schema.ts';
+import { REGISTRY, SCHEMA } from '../../core/modules.ts';
+import { Registry } from '../../core/runtime/registry.ts';
+import { refusal } from '../../core/runtime/result.ts';
+import type { Release } from './release.ts';
+
+type RequestHandler = NonNullable<NonNullable<Module['inputs']>['request']>;
+
+const CHALLENGE_PATH = /^\/acme\/chall\/[^/]+\/([^/?]+)/;
+const UNKNOWN_COMMAND = {
+  run: () => refusal('unknown_route', 'this release has no such command', 'upgrade the node'),
+  runsUnready: true,
+} as const;
+
+/** The current modules for `undefined`. */
+export function registryOf(release: Release | undefined): Registry<Akamu> {
+  if (release === undefined) return REGISTRY;
+  const modules = REGISTRY.modules.map((module) => confined(module, release));
+  return new Registry(modules, schemaOf(release));
+}
+
+export function schemaOf({ kinds }: Release): Schema {
+  return new Schema(kinds.map((kind) => ({ ...indexesOf(kind.name), ...kind })));
+}
+
+/** Expiry and database columns, which have not changed and which the current handlers query. */
+function indexesOf(name: string): Partial<Kind> {
+  const { expiresMs, columns, state, isFiltered, countedAs } = SCHEMA.kind(name)!;
+  return { expiresMs, columns, state, isFiltered, countedAs } as Partial<Kind>;
+}
+
+function confined(module: Module, release: Release): Module {
+  const confine = <A extends unknown[], R>(handle: (tx: Transaction, ...args: A) => R) => {
+    return (tx: Transaction, ...args: A): R => handle(hideUnknown(tx, release), ...args);
+  };
+  const { commands = {}, jobs = {}, leases = {}, work = [] } = module;
+  const { request } = module.inputs ?? {};
+  const inputs = { ...module.inputs, ...(request && { request: withKnownChallenges(request) }) };
+  const { membershipChanged } = module;
+  return {
+    ...module,
+    commands: mapped(commands, (command, name) => {
+      if (!release.commands.includes(name)) return UNKNOWN_COMMAND;
+      return { ...command, run: confine(command.run) };
+    }),
+    jobs: mapped(jobs, (job) => ({ ...job, run: confine(job.run) })),
+    inputs: mapped(inputs as { [kind: string]: (tx: Transaction) => undefined }, confine),
+    leases: mapped(leases, (expired) => expired && confine(expired)),
+    work: work.map((each) => ({ ...each, run: confine(each.run) })),
+    ...(membershipChanged && { membershipChanged: confine(membershipChanged) }),
+  };
+}
+
+/** A request for a challenge of an unknown type finds nothing, and gets 404. */
+function withKnownChallenges(handle: RequestHandler): RequestHandler {
+  return (tx, input) => {
+    const [, type] = CHALLENGE_PATH.exec(input.web.target) ?? [];
+    if (type !== undefined && !tx.replica.schema.isKnownField('authorization', type)) {
+      const { get } = tx;
+      tx.get = (kind, id) => (kind === 'authorization' ? undefined : get(kind, id));
+    }
+    return handle(tx, input);
+  };
+}
+
+/** Overrides `get` and `create` of one transaction. `put` is built on the two. */
+function hideUnknown(tx: Transaction, { spell }: Release): Transaction {
+  if (Object.hasOwn(tx, 'get')) return tx;
+  const { schema } = tx.replica;
+  const [get, create] = [tx.get.bind(tx), tx.create.bind(tx)];
+  const part = (kind: string, fields: Fields, isKnown: boolean): Fields => {
+    const all = Object.entries(fields);
+    return Object.fromEntries(all.filter(([name]) => schema.isKnownField(kind, name) === isKnown));
+  };
+  tx.get = (kind, id) => {
+    if (isLocal({ kind })) return get(kind, id);
+    const record = schema.kind(kind) && get(kind, id);
+    return record && { ...record, fields: part(kind, record.fields, true) };
+  };
+  tx.create = (kind, id, fields) => {
+    if (isLocal({ kind })) create(kind, id, fields);
+    else if (schema.kind(kind) !== undefined) {
+      const known = part(kind, spell?.(fields) ?? fields, true);
+      // A tombstone keeps no other field.
+      const kept = 'deleted' in known ? undefined : tx.peek({ kind, id })?.fields;
+      if (Object.keys(known).length > 0)
+        create(kind, id, { ...part(kind, kept ?? {}, false), ...known });
+    }
+  };
+  return tx;
+}
+
+function mapped<T, U>(
+  table: { readonly [name: string]: T },
+  change: (value: T, name: string) => U,
+): { [name: string]: U } {
+  return Object.fromEntries(
+    Object.entries(table).map(([name, each]) => [name, change(each, name)]),
+  );
+}

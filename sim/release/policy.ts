@@ -1,0 +1,43 @@
+// The configuration of nodes in a cluster with earlier releases.
+// Invariant: a node never has a setting that its release lacks, whatever a reload asks for.
+
+import type { CaPolicy, Policy } from '../../core/contract/policy.ts';
+import type { Options } from '../plan/options.ts';
+import { firstRelease, type Release } from './release.ts';
+
+/** The settings that every release has. */
+const REQUIRED: readonly string[] = [
+  'baseUrl',
+  'formerBaseUrls',
+  'orderExpiryMs',
+  'authorizationExpiryMs',
+  'externalAccountRequired',
+  'eabKeys',
+  'renewalRetryAfterSecs',
+] satisfies (keyof Policy)[];
+
+/** The policy without the features that the release lacks. */
+export function supportedPolicy(policy: Policy, release: Release | undefined): Policy {
+  if (release === undefined) return policy;
+  const names = [...REQUIRED, ...release.settings];
+  const settings = Object.entries(policy).filter(([name]) => names.includes(name));
+  const cas = policy.cas.filter(({ successorOf }) => release.rekeys || successorOf === undefined);
+  return {
+    profiles: new Map(),
+    ...(Object.fromEntries(settings) as unknown as Policy),
+    cas: cas as [CaPolicy, ...CaPolicy[]],
+    challengeTypes: policy.challengeTypes.filter((type) => release.challengeTypes.includes(type)),
+    validationRetryMs: release.retriesValidation ? policy.validationRetryMs : 0,
+  };
+}
+
+/** How many nodes, counted from the first, cannot keep the issuance log. */
+export function nodesWithoutLog(options: Options): number {
+  return firstRelease(0, options)?.settings.includes('log') ? 0 : options.older;
+}
+
+/** A mixed cluster also offers dns-account-01, which the first release does not know. */
+export function withNewerChallenge(policy: Policy, { older }: Options): Policy {
+  if (older === 0) return policy;
+  return { ...policy, challengeTypes: [...policy.challengeTypes, 'dns-account-01'] };
+}
