@@ -23,6 +23,7 @@ import { wrongCommandAnswer } from '../check/model-command.ts';
 import { wrongRecallAnswer } from '../check/model-recall.ts';
 import { NodeModelStore, type Origins } from '../check/model-store.ts';
 import { wrongTaskAnswer } from '../check/model-task.ts';
+import { isExempt } from '../release/release.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'answers are those of a correct CA';
@@ -63,6 +64,7 @@ function follow(
   { node, input, effects, now }: Observed<'step'>,
   world: WorldView,
 ): Finding | undefined {
+  if (isExempt(world.nodes[node]!, 'answers')) return undefined;
   if (input.kind === 'request') open.set(input.request, input.web);
   if (input.kind === 'abandon') open.delete(input.request);
   if (input.kind === 'configure') model.policy = input.policy;

@@ -9,6 +9,7 @@ import { lineHash } from '../../core/object/audit-page.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { nodeHistory } from '../check/explanation.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
+import { isExempt } from '../release/release.ts';
 import type { WorldView } from '../world/world.ts';
 
 /** The tail of a chain: the next line number and the hash of the last line. */
@@ -35,6 +36,7 @@ export function auditLog(): Checker {
       }
       if (observation.kind !== 'visible' || observation.effect.kind !== 'audited') return undefined;
       if (isCloned || replaced.has(observation.node)) return undefined;
+      if (isExempt(world.nodes[observation.node]!, 'audit-log')) return undefined;
       return follow(ends, observation.effect.passage, world, observation.node);
     },
   };

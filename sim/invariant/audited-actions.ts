@@ -8,8 +8,10 @@ import type { Last } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { formatTime } from '../../core/lib/time.ts';
 import { auditPageIn } from '../../core/object/audit-page.ts';
+import { membersOf } from '../../core/object/kinds.ts';
 import type { Checker } from '../check/checker.ts';
 import { about } from '../check/explanation.ts';
+import { isExempt } from '../release/release.ts';
 
 const PROMISE = 'an action and its audit line commit together';
 
@@ -28,7 +30,11 @@ function changesIn({ kind, fields }: Record): readonly Change[] {
       return [
         ['ca: certificate issued', has('made')],
         ['ca: certificate revoked', is('revoked')],
-        ['ca: certificate revoked', has('compromise')],
+        // After a revocation for key compromise by an earlier release, any node adds the field.
+        [
+          'ca: certificate revoked',
+          membersOf(fields['revocation'])['reason'] !== 1 && has('compromise'),
+        ],
         ['ca: certificates recalled', has('recall')],
       ];
     case 'account':
@@ -88,7 +94,7 @@ export function auditedActions(): Checker {
         if (effect.kind !== 'persist') continue;
         for (const record of effect.records) {
           const event = newIn(record).find((each) => !hasLine(effect, each, now.wallMs));
-          if (event === undefined) continue;
+          if (event === undefined || isExempt(world.nodes[node]!, 'audited-actions')) continue;
           const end = `n${node} commits a change to ${record.kind} ${record.id} without "${event}"`;
           return { promise: PROMISE, nodes: [node], ...about(world, record, end) };
         }
