@@ -18,6 +18,7 @@ import { isByzantine, isJoiner } from './plan/members.ts';
 import type { Options } from './plan/options.ts';
 import { CLIENTS, clientEndpoint } from './plan/plan.ts';
 import { crashInput } from './trace/failure.ts';
+import { upgradeUs } from './release/release.ts';
 import type { Recorder } from './trace/recorder.ts';
 import { fillArchive } from './world/archive.ts';
 import { BASE_URL, policyOf } from './world/build.ts';
@@ -131,6 +132,9 @@ export class Simulation implements World, Environment {
     for (const machine of this.nodes) {
       machine.mayRun = !isJoiner(machine.index, this.options);
       if (machine.mayRun) machine.start();
+      const atUs = upgradeUs(machine.index, this.options);
+      if (atUs === Infinity) continue;
+      this.schedule(atUs, () => machine.upgrade(policyOf(machine.index, this.options)));
     }
   }
 

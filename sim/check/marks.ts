@@ -33,6 +33,7 @@ export const MARKS = {
   'a key was replaced': 'the others seal to the one before until they have heard of it',
   'a key was not replaced yet': 'somebody would not be understood any more',
   'a restored node got another key': 'it had understood nobody',
+  'a node was upgraded': 'it reads what an earlier release stored, next to peers that still run it',
   'a node joined': 'it has to learn everything before it serves',
   'a node was removed for good': 'the others go on without it',
   'a removed node came back': 'nobody may listen to it',

@@ -15,6 +15,8 @@ import type { SimCrypto } from '../lib/crypto.ts';
 import { stream } from '../lib/prng.ts';
 import { isJoiner } from '../plan/members.ts';
 import type { Options } from '../plan/options.ts';
+import { registryOf } from '../release/modules.ts';
+import { nodesWithoutLog, withNewerChallenge } from '../release/policy.ts';
 import type { Environment, SimNode } from './environment.ts';
 import { issueOrLog, withLogCa } from './log-ca.ts';
 import type { Build, Machine } from './machine.ts';
@@ -77,8 +79,10 @@ export const POLICY: Policy = {
 
 /** A node's policy, which includes the issuance log unless the node is a legacy peer. */
 export function policyOf(index: number, options: Options): Policy {
-  const { older, nodes, logSecs } = options;
-  const plain = { ...POLICY, externalAccountRequired: options.bindings === 1 };
+  const { nodes, logSecs } = options;
+  const older = nodesWithoutLog(options);
+  const offered = withNewerChallenge(POLICY, options);
+  const plain = { ...offered, externalAccountRequired: options.bindings === 1 };
   const policy =
     options.rules === 0 ? plain : { ...withRules(plain), profiles: profilesOf(160, true) };
   if (logSecs === 0 || index < older) return policy;
@@ -136,7 +140,7 @@ export function createNode(machine: Machine, env: Environment, crypto: SimCrypto
       parkedInputs: options.parkedInputs,
     },
   };
-  if (env.modules === undefined) return new Node(nodeOptions);
+  if (env.modules === undefined) return new Node(nodeOptions, registryOf(machine.release));
   return new Runtime(
     env.modules,
     nodeOptions,

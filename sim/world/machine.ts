@@ -11,6 +11,8 @@ import type { Input } from '../../core/modules.ts';
 import type { Boundary } from '../../core/runtime/executor.ts';
 import type { NodeClock } from '../lib/clock.ts';
 import type { CrashDecision } from '../plan/plan.ts';
+import { supportedPolicy } from '../release/policy.ts';
+import { type Release, releaseAt } from '../release/release.ts';
 import { Disk } from './disk.ts';
 import type { Environment, SimNode } from './environment.ts';
 import { VoteFile } from './log-key.ts';
@@ -49,6 +51,8 @@ export class Machine implements NodeView, Platform {
   keys!: NodeKeys;
   /** How many processes have started. */
   boot = 0;
+  /** The release of the running process, or of the last one; undefined for the current code. */
+  release: Release | undefined;
   /** The running node, for its gauges. */
   node: SimNode | undefined;
   /** Multiplies the duration of commits and reads. */
@@ -102,8 +106,9 @@ export class Machine implements NodeView, Platform {
     const boot = ++this.boot;
     const { id, disk, index } = this;
     this.keys = keysAtStart(disk, this.keys);
+    this.release = releaseAt(index, this.#env.options, this.#env.queue.nowUs);
+    this.policy = this.#inEffect(this.policy);
     this.#env.observe({ kind: 'start', atUs: this.#env.queue.nowUs, node: index, boot, id, disk });
-    this.policy = withRollover(this.policy, this.#env.options, this.now().wallMs);
     this.node = this.#env.build.createNode(this, this.#env);
     this.#running = new Process(this.#env, this, this.node);
     this.#running.host.submit({ kind: 'boot' });
@@ -117,6 +122,14 @@ export class Machine implements NodeView, Platform {
   armCrash(crash: ArmedCrash | undefined): void {
     this.#armed = crash;
     this.#boundariesLeft = crash?.boundary ?? 0;
+  }
+
+  /** Restarts on the same disk with the current code, and turns on every feature at once. */
+  upgrade(policy: Policy): void {
+    this.crash();
+    this.release = undefined;
+    this.policy = policy;
+    this.#env.mark('a node was upgraded', this.index);
   }
 
   pause(): void {
@@ -141,7 +154,7 @@ export class Machine implements NodeView, Platform {
   }
 
   reload(given: Policy): void {
-    const policy = withRollover(given, this.#env.options, this.now().wallMs);
+    const policy = this.#inEffect(given);
     this.policy = policy;
     const peers = peersOf(this.index, this.#env, true);
     const running = this.#running;
@@ -158,7 +171,7 @@ export class Machine implements NodeView, Platform {
   }
 
   checkRollover(): void {
-    const policy = withRollover(this.policy, this.#env.options, this.now().wallMs);
+    const policy = this.#inEffect(this.policy);
     if (policy.cas[0].id !== this.policy.cas[0].id) this.reload(policy);
   }
 
@@ -185,6 +198,11 @@ export class Machine implements NodeView, Platform {
       this.#env.broken(this.index, input, error);
       this.#end();
     }
+  }
+
+  #inEffect(policy: Policy): Policy {
+    const { options } = this.#env;
+    return supportedPolicy(withRollover(policy, options, this.now().wallMs), this.release);
   }
 
   #die(how: Death): void {

@@ -14,6 +14,7 @@ import type { Draws } from '../lib/prng.ts';
 import type { Timer } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
 import type { Decision } from '../plan/plan.ts';
+import type { Release } from '../release/release.ts';
 import type { VoteFile } from './log-key.ts';
 import type { DiskView, Observation, Phase, Reply } from './observation.ts';
 
@@ -29,6 +30,8 @@ export interface NodeView {
   /** How many processes have started. */
   readonly boot: number;
   readonly policy: Policy;
+  /** The earlier release that it runs; undefined for the current code. */
+  readonly release?: Release | undefined;
   /** The vote file next to the issuance log's key, which a database restore does not rewind. */
   readonly voteFile: Pick<VoteFile, 'read'>;
   /** The node's own clocks. */
