@@ -16,6 +16,7 @@ import {
   accountKey,
   authorizationSpec,
   authorizationsOf,
+  challengeFailure,
   nameKey,
   orderSpec,
   registerMember,
@@ -74,7 +75,7 @@ export function takeAttestation(
   }
   const refusal = errorObject('badAttestationStatement', reading.reason);
   const error = last(authorization.fields['error'], at, refusal);
-  tx.put('authorization', authorization.id, { [TYPE]: 'invalid', status: 'invalid', error });
+  tx.put('authorization', authorization.id, { ...challengeFailure(authorization, TYPE), error });
   audit(tx, { kind: 'attestation-rejected', ...facts, detail: reading.reason });
 }
 

@@ -132,6 +132,16 @@ test('RFC 8555 §7.1.6: a probe that succeeds makes challenge and authorization 
   assert.is(made.asked.length, 1);
 });
 
+test('a failed dns-account-01 challenge is invalid, and its stored status does not say so', () => {
+  const made = scene('a.example.com', { challengeTypes: ['http-01', 'dns-account-01'] });
+  made.client.post(made.challenge('dns-account-01'), {});
+  conclude(made, { ok: false, problem: 'unauthorized', detail: 'no TXT record' });
+  assert.equal([status(made, 'dns-account-01'), status(made)], ['invalid', 'pending']);
+  const { fields } = [...made.rig.database.values()].find(({ kind }) => kind === 'authorization')!;
+  // A format 2 node would merge `invalid` and `processing` to `processing`.
+  assert.equal([fields['dns-account-01'], fields['failed']], ['processing', ['dns-account-01']]);
+});
+
 test('RFC 8555 §7.1.6: a probe that fails makes both invalid, with the error and for good', () => {
   const made = scene();
   made.client.post(made.challenge('http-01'), {});

@@ -18,6 +18,7 @@ import {
   activeChallenge,
   authorizationSpec,
   authorizationStatus,
+  challengeFailure,
   challengeStatus,
   isMailing,
 } from '../object/records.ts';
@@ -101,7 +102,7 @@ export function concludeValidation(
   const error = last(authorization.fields['error'], at, errorObject(result.problem, detail));
   const why = { ...facts, problem: result.problem, detail };
   if (isLast) {
-    tx.put('authorization', id, { [type]: 'invalid', status: 'invalid', error });
+    tx.put('authorization', id, { ...challengeFailure(authorization, type), error });
     tx.log('info', 'acme', 'validation failed', why);
     return;
   }

@@ -17,6 +17,7 @@ import {
   accountKey,
   authorizationSpec,
   authorizationStatus,
+  challengeFailure,
 } from '../object/records.ts';
 import { claimed } from '../runtime/leases.ts';
 import { done, peersUnreachable } from '../runtime/result.ts';
@@ -161,7 +162,8 @@ function refuse(
   detail: string,
 ) {
   const error = last(authorization.fields['error'], tx.timestamp(), errorObject(problem, detail));
-  tx.put('authorization', authorization.id, { [TYPE]: status, status, error });
+  const state = status === 'invalid' ? challengeFailure(authorization, TYPE) : { [TYPE]: status };
+  tx.put('authorization', authorization.id, { ...state, error });
   return judged(false, detail);
 }
 

@@ -3,6 +3,7 @@
 // Invariant: a released field never changes its lattice, because stored records and older nodes
 // depend on it. Adding a kind or a field changes no stored record.
 
+import { assert } from '../lib/assert.ts';
 import type { Json } from '../lib/json.ts';
 import type { Columns } from './columns.ts';
 import {
@@ -26,6 +27,8 @@ export interface Field<T = unknown> {
   readonly maxSize: number;
   /** The values of a status, in order. */
   readonly values?: readonly string[];
+  /** Those that only an earlier release writes: see `laterStatus`. */
+  readonly retired?: readonly string[];
 }
 
 type FieldTable = { readonly [name: string]: Field };
@@ -77,6 +80,16 @@ export const field = {
   /** A status that only moves towards the last of these values. */
   status: <T extends string>(...values: readonly T[]) =>
     ({ ...plain<T>(LATTICES.status(values)), values }) as Field<T>,
+  /**
+   * A status that some release does not know. That release keeps the greater text, so `values` must
+   * be in alphabetical order. `retired` values rank above them, and are accepted but never written.
+   */
+  laterStatus: <T extends string>(values: readonly T[], ...retired: readonly T[]) => {
+    const isSorted = values.every((value, at) => at === 0 || values[at - 1]! < value);
+    assert(isSorted, 'older nodes merge this status as text, so its values must be sorted');
+    const all = [...values, ...retired];
+    return { ...plain<T>(LATTICES.status(all)), values: all, retired } as Field<T>;
+  },
   max: plain<number>(LATTICES.max),
   set: plain<readonly string[]>(LATTICES.set, FIELD_BOUNDS.size),
   lease: plain<Lease>(LATTICES.lease),

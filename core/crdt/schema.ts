@@ -1,7 +1,8 @@
 // A schema answers questions about records from a list of kinds. It is the only way in which
 // replication learns anything about the application.
 // Invariant: unknown kinds and fields are accepted within bounds and merged by their form, so an
-// older node stores and forwards what a newer one writes.
+// older node stores and forwards what a newer one writes. A new status must therefore be declared
+// with `field.laterStatus`.
 
 import { assert } from '../lib/assert.ts';
 import { compareText } from './canonical.ts';

@@ -40,6 +40,8 @@ const problem = object({ type: text, detail: string });
 const event = object({ atMs: time });
 const typed = object({ type: text, value: text });
 const challenge = field.status('pending', 'processing', 'valid', 'invalid');
+/** As text, `invalid` ranks lowest, so newer challenge types record a failure in `failed`. */
+const laterChallenge = field.laterStatus(['pending', 'processing', 'valid'], 'invalid');
 
 /** A name of a known type must be canonical, because it goes into validations and certificates. */
 export function identifier(value: unknown): value is Identifier {
@@ -216,14 +218,16 @@ export const AUTHORIZATION = kind('authorization', {
     'http-01': challenge,
     'dns-01': challenge,
     'tls-alpn-01': challenge,
-    'dns-account-01': challenge,
-    'dns-persist-01': challenge,
+    'dns-account-01': laterChallenge,
+    'dns-persist-01': laterChallenge,
     /** The parent domain that has the dns-persist-01 record, if it is not the name itself. */
     above: field.first((value): value is string => plainIdentifier({ type: 'dns', value })),
-    'device-attest-01': field.status('pending', 'valid', 'invalid'),
-    'email-reply-00': field.status('pending', 'valid', 'invalid'),
+    'device-attest-01': field.laterStatus(['pending', 'valid'], 'invalid'),
+    'email-reply-00': field.laterStatus(['pending', 'valid'], 'invalid'),
     /** `processing` until a mail server has accepted the email of email-reply-00. */
-    mail: field.status('processing', 'sent'),
+    mail: field.laterStatus(['processing', 'sent']),
+    /** The challenge types that have failed, of those whose own status cannot say so. */
+    failed: field.set,
     validated: field.first(object({ atMs: time, untilMs: optional(time) })),
     error: field.last(problem),
     owner: field.lease,
