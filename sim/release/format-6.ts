@@ -23,6 +23,7 @@ import type { Release } from './release.ts';
 
 const { first, last, status, max, set } = field;
 const event = object({ atMs: time });
+const integer = Number.isSafeInteger as Shape<number>;
 const lines = ((value) => Array.isArray(value) && value.every(string)) as Shape<unknown>;
 
 const ADDED_FIELDS: { readonly [kind: string]: Kind['fields'] } = {
@@ -116,7 +117,7 @@ const ADDED_KINDS = [
   kind('compromised-key', { fields: { made: first(event) }, required: ['made'], isUrgent: true }),
   kind('audit', {
     fields: {
-      page: last(object({ page: count, first: count, before: string, end: string, lines })),
+      page: last(object({ page: integer, first: integer, before: string, end: string, lines })),
     },
     required: ['page'],
   }),

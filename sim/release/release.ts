@@ -1,6 +1,6 @@
 // Describes an earlier release as far as its peers can tell, and says which node runs which.
-// Invariant: a description never refers to the current schema or messages, so a change to either
-// meets the old rules in the simulator. release.test.ts compares it with the compiled release.
+// Invariant: a description takes no kind, field or message from the current code, so a change to
+// one meets the old rules in the simulator. release.test.ts compares it with the compiled release.
 
 import type { Policy } from '../../core/contract/policy.ts';
 import type { ChallengeType } from '../../core/contract/validation.ts';

@@ -1,0 +1,152 @@
+// Compares the description of each release with its compiled code in .ci/released.
+
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { type Delta, encodeDelta, encodeRequest } from '../../core/crdt/delta.ts';
+import type { Field } from '../../core/crdt/kind.ts';
+import { LATTICES } from '../../core/crdt/lattice.ts';
+import { joinFields } from '../../core/crdt/merge.ts';
+import type { Fields } from '../../core/crdt/record.ts';
+import type { Json } from '../../core/lib/json.ts';
+import { FORMAT_2 } from './format-2.ts';
+import { FORMAT_6 } from './format-6.ts';
+import { asSentBy, isReadable } from './messages.ts';
+import { schemaOf } from './modules.ts';
+import { sampleRecords, variants } from './testing/samples.ts';
+
+const COMPILED = [
+  [FORMAT_2, 'fdf05c6.tgz', 'crdt/schema crdt/merge crdt/page acme/contents acme/validation'],
+  [
+    FORMAT_6,
+    '06a60a9-wire.tgz',
+    'record/schema record/merge replica/page object/contents contract/validation',
+  ],
+] as const;
+
+/** The exports of these core modules and of the call decoder, in one object. */
+async function load(archive: string, modules: string) {
+  const folder = mkdtempSync(join(tmpdir(), 'akamu-release-'));
+  try {
+    const path = fileURLToPath(new URL(`../../../.ci/released/${archive}`, import.meta.url));
+    execFileSync('tar', ['xzf', path, '-C', folder]);
+    const files = [...modules.split(' ').map((name) => `core/${name}`), 'io/channel/fast-call'];
+    const urls = files.map((file) => pathToFileURL(join(folder, 'dist', `${file}.js`)).href);
+    return Object.assign({}, ...(await Promise.all(urls.map((url) => import(url)))));
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+function latticeName({ lattice, values }: Field): unknown {
+  return values ?? Object.entries(LATTICES).find(([, each]) => each === lattice)![0];
+}
+
+const vector = new Map([['n0.1', 1]]);
+const cursor = { boot: 'b', generation: 1, bulk: vector, urgent: vector };
+const after = { kind: 'operator', id: 'a' };
+const REQUEST = { origin: 'n0.1', vector, cursor, chain: '', scan: { after }, clockMs: 0 };
+const DELTA: Delta = {
+  ...{ base: vector, chain: '', since: cursor, next: cursor, known: null, records: [] },
+  ...{ gcWatermark: vector, clockMs: 0, isEstablished: true },
+  complete: { vector, digest: { day: 1, sum: null } },
+  scan: { after, through: after, vector, records: [] },
+};
+const HEADER = { exchange: 1, boot: 1, issuedMs: 0 } as const;
+const samples = sampleRecords();
+
+for (const [release, archive, modules] of COMPILED) {
+  const real = await load(archive, modules);
+  const schema = schemaOf(release);
+
+  test(`${release.commit} has the kinds, lattices and challenge types of its description`, () => {
+    const described = release.kinds.map(({ name, fields }) => {
+      const lattices = Object.entries(fields).map(([field, each]) => [field, latticeName(each)]);
+      return [name, Object.fromEntries(lattices)];
+    });
+    assert.equal(Object.fromEntries(described), real.SCHEMA);
+    assert.equal(schema.deletable, real.DELETABLE);
+    assert.equal(release.challengeTypes, real.CHALLENGE_TYPES);
+  });
+
+  test(`${release.commit} merges, expires and prioritizes current records as described`, () => {
+    assert.ok(samples.length > 100);
+    for (const versions of samples) {
+      for (const [at, record] of versions.entries()) {
+        const [{ kind, fields }, earlier] = [record, versions[Math.max(0, at - 1)]!.fields];
+        assert.equal(
+          joinFields(schema, kind, earlier, fields),
+          real.joinFields(kind, earlier, fields),
+        );
+        assert.is(schema.isUrgent(record), real.isUrgent(record), kind);
+        assert.is(schema.expiresMsOf(record), real.expiresMsOf(record), kind);
+      }
+    }
+  });
+
+  test(`${release.commit} accepts current records, and rejects altered ones as described`, () => {
+    const tried = new Set<string>();
+    let rejected = 0;
+    for (const record of samples.map((versions) => versions.at(-1)!)) {
+      const { kind, id } = record;
+      const realFault = (fields: Json) => {
+        return real.refuseRecord(kind, id, fields) ?? real.faultOf({ kind, id, fields });
+      };
+      assert.is(realFault(record.fields), undefined);
+      for (const [path, json] of variants(record.fields, kind)) {
+        if (tried.has(path)) continue;
+        tried.add(path);
+        const fields = json as Fields;
+        const fault = schema.malformed(kind, id, fields) ?? schema.invalid({ kind, id, fields });
+        assert.is(fault, realFault(fields), path);
+        if (fault !== undefined) rejected++;
+      }
+    }
+    assert.ok(rejected > 300 && tried.size - rejected > 100, `${rejected} of ${tried.size}`);
+  });
+
+  test(`${release.commit} reads current messages, and none with a member more or less`, () => {
+    const messages = [
+      [encodeRequest(REQUEST), real.readAsk, (ask: Json) => ({ kind: 'ask', ask, push: null })],
+      [encodeDelta(DELTA), real.readPage, (push: Json) => ({ kind: 'ask', ask: null, push })],
+    ] as const;
+    for (const [json, read, wrap] of messages) {
+      const sealed = (part: Json) =>
+        ({ ...HEADER, ...wrap(part), kind: 'ask', sealedTo: '' }) as const;
+      assert.ok(read(json) !== undefined && isReadable(release, sealed(json)));
+      for (const [path, changed] of variants(json)) {
+        // The entries of a version vector are not members.
+        if (/ = |base|vector|floor|bulk|urgent/.test(path.split(' with')[0]!)) continue;
+        assert.is(read(changed), undefined, path);
+        assert.not(isReadable(release, sealed(changed)), path);
+        if (path.endsWith('member')) assert.equal(asSentBy(release, sealed(changed)), sealed(json));
+      }
+    }
+  });
+
+  test(`${release.commit} knows the calls of its description`, () => {
+    const relay = { kind: 'relay', target: '/', isSpent: false };
+    const contents = [
+      { json: relay, octets: Buffer.alloc(0) },
+      { json: { kind: 'poll', question: 1 } },
+    ];
+    const known = contents.filter((content) => {
+      try {
+        return real.readFastCall(release === FORMAT_2 ? content.json : content);
+      } catch (error) {
+        assert.match(String(error), 'this is no call');
+        return false;
+      }
+    });
+    assert.equal(
+      known.map(({ json }) => json.kind),
+      release.calls,
+    );
+  });
+}
+
+test.run();
