@@ -6,6 +6,7 @@ import type { Record } from '../../core/crdt/record.ts';
 import { certificateSpec } from '../../core/object/records.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
 import { about, originOf, recordText } from '../check/explanation.ts';
+import { isExempt } from '../release/release.ts';
 import type { WorldView } from '../world/world.ts';
 
 /** The ids that one process knows. */
@@ -30,6 +31,7 @@ function judge(
   { node, effects }: Observed<'step'>,
   world: WorldView,
 ): Finding | undefined {
+  if (isExempt(world.nodes[node]!, 'reported-keys')) return undefined;
   const own = originOf(world.nodes[node]!.disk);
   let finding: Finding | undefined;
   for (const record of effects.flatMap((effect) =>

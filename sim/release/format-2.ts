@@ -195,5 +195,6 @@ export const FORMAT_2: Release = {
     answers: 'The model expects profiles, email, recalls and other features that it lacks.',
     'audit-log': 'It has no audit log.',
     'audited-actions': 'It has no audit log.',
+    'reported-keys': 'It does not block compromised keys.',
   },
 };
