@@ -17,6 +17,7 @@ import { LOG } from './log.ts';
 import { MEMBERS } from './members.ts';
 import type { Mutant } from './mutant.ts';
 import { PROTOCOL } from './protocol.ts';
+import { RELEASES } from './releases.ts';
 import { ROLLOVER } from './rollover.ts';
 import { ROTATION } from './rotation.ts';
 import { RULES } from './rules.ts';
@@ -40,6 +41,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...KV_MUTANTS,
   ...JOBS,
   ...COMMITS,
+  ...RELEASES,
 ];
 
 /** Forty seconds of two busy nodes. Each mutant adds only the faults that it needs. */

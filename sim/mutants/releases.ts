@@ -1,0 +1,42 @@
+// Mutants that only a cluster with an earlier release can reveal.
+
+import { Transaction } from '../../core/runtime/transaction.ts';
+import { failuresAsStatus } from '../release/format-6.ts';
+import { AS_IT_IS, type Mutant, onTell, onTold, patch } from './mutant.ts';
+
+export const RELEASES: readonly Mutant[] = [
+  {
+    name: 'a status is out of order for an older node',
+    what: 'a failed dns-account-01 challenge is stored as invalid, which as text ranks lowest',
+    catchers: ['vector', 'convergence'],
+    seeds: 3,
+    options: {
+      nodes: 3,
+      older: 1,
+      olderRelease: 1,
+      serverFailPpm: 1_000_000,
+      safetySecs: 80,
+      flowsPerHour: 240,
+      gossipIntervalMs: 5000,
+    },
+    build: AS_IT_IS,
+    patches: [
+      patch(Transaction, 'create', (create) => {
+        return function (this: Transaction, kind, id, fields) {
+          create.call(this, kind, id, failuresAsStatus(fields));
+        };
+      }),
+    ],
+  },
+  {
+    name: 'a delta has a member that an older node rejects',
+    what: 'nodes add a version to each delta, and only the current release ignores it',
+    catchers: ['liveness: convergence', 'liveness: nodes', 'liveness: clients'],
+    seeds: 1,
+    options: { older: 1, olderRelease: 2, flowsPerHour: 120 },
+    build: (sound) => {
+      const sending = onTell((page) => ({ ...page, version: 1 }))(sound);
+      return onTold(({ version: _, ...page }) => page)(sending);
+    },
+  },
+];
