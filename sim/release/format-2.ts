@@ -17,7 +17,7 @@ import {
   time,
 } from '../../core/crdt/shape.ts';
 import { identifier as canonical } from '../../core/object/kinds.ts';
-import type { Release } from './release.ts';
+import type { Release } from './description.ts';
 
 const { first, last, status, max, lease, set } = field;
 export const hash = matching(/^[A-Za-z0-9_-]{1,64}$/);

@@ -18,8 +18,8 @@ import {
   time,
 } from '../../core/crdt/shape.ts';
 import { identifier } from '../../core/object/kinds.ts';
+import type { Release } from './description.ts';
 import { base64, challenge, FORMAT_2, hash, MADE, plain } from './format-2.ts';
-import type { Release } from './release.ts';
 
 const { first, last, status, max, set } = field;
 const event = object({ atMs: time });

@@ -10,7 +10,7 @@ import { Schema } from '../../core/crdt/schema.ts';
 import { REGISTRY, SCHEMA } from '../../core/modules.ts';
 import { Registry } from '../../core/runtime/registry.ts';
 import { refusal } from '../../core/runtime/result.ts';
-import type { Release } from './release.ts';
+import type { Release } from './description.ts';
 
 type RequestHandler = NonNullable<NonNullable<Module['inputs']>['request']>;
 

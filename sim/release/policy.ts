@@ -3,7 +3,8 @@
 
 import type { CaPolicy, Policy } from '../../core/contract/policy.ts';
 import type { Options } from '../plan/options.ts';
-import { firstRelease, type Release } from './release.ts';
+import type { Release } from './description.ts';
+import { firstRelease } from './release.ts';
 
 /** The settings that every release has. */
 const REQUIRED: readonly string[] = [

@@ -13,9 +13,9 @@ import { LATTICES } from '../../core/crdt/lattice.ts';
 import { joinFields } from '../../core/crdt/merge.ts';
 import type { Fields } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
+import { asSentBy, isReadable } from '../world/older-messages.ts';
 import { FORMAT_2 } from './format-2.ts';
 import { FORMAT_6 } from './format-6.ts';
-import { asSentBy, isReadable } from './messages.ts';
 import { schemaOf } from './modules.ts';
 import { sampleRecords, variants } from './testing/samples.ts';
 

@@ -10,12 +10,13 @@ import type { Now } from '../../core/lib/time.ts';
 import { Admission, type Hello, type LocalNode } from '../../core/runtime/admission.ts';
 import { Exchanges, type StartTimer } from '../../core/runtime/exchanges.ts';
 import type { Endpoint } from '../plan/plan.ts';
-import { asSentBy, isReadable, knowsCall } from '../release/messages.ts';
-import { type Release, releaseAt } from '../release/release.ts';
+import type { Release } from '../release/description.ts';
+import { releaseAt } from '../release/release.ts';
 import type { Connections } from './connections.ts';
 import type { Environment } from './environment.ts';
 import type { Content, ContentOf, PeerContent } from './message.ts';
 import { type NodeKeys, opens } from './node-keys.ts';
+import { asSentBy, isReadable, knowsCall } from './older-messages.ts';
 
 /** The process that the transport belongs to. */
 export interface Owner extends LocalNode {

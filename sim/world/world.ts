@@ -14,7 +14,7 @@ import type { Draws } from '../lib/prng.ts';
 import type { Timer } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
 import type { Decision } from '../plan/plan.ts';
-import type { Release } from '../release/release.ts';
+import type { Release } from '../release/description.ts';
 import type { VoteFile } from './log-key.ts';
 import type { DiskView, Observation, Phase, Reply } from './observation.ts';
 

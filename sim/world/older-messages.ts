@@ -1,10 +1,10 @@
 // The peer messages of an earlier release: the calls that it knows, and the members of the sync
 // requests and deltas inside them. Both releases reject a whole message for one unknown member.
-// Never here: records, which the release's schema validates (modules.ts).
+// Never here: records, which the release's schema validates (sim/release/modules.ts).
 
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
-import type { Content } from '../world/message.ts';
-import type { Members, Release } from './release.ts';
+import type { Members, Release } from '../release/description.ts';
+import type { Content } from './message.ts';
 
 /** Whether a node makes and answers this kind of call. The current code knows them all. */
 export function knowsCall(release: Release | undefined, kind: string): boolean {
