@@ -7,6 +7,7 @@ import { caOf, type OrderSpec } from '../../core/object/records.ts';
 import type { Checker } from '../check/checker.ts';
 import { about } from '../check/explanation.ts';
 import { EPOCH_MS } from '../lib/clock.ts';
+import { firstRelease, isExempt } from '../release/release.ts';
 import { ROLLOVER_CHECK_MS, SUCCESSOR } from '../world/rollover.ts';
 
 const PROMISE = 'a successor CA takes over new orders two minutes after the re-key';
@@ -20,6 +21,8 @@ export function rollover(): Checker {
     observe: (seen, world) => {
       const { rekeySecs, clockJumpsPerHour, pausesPerHour } = world.options;
       if (rekeySecs === 0 || clockJumpsPerHour > 0 || pausesPerHour > 0) return undefined;
+      // The orders of such a node reach all others, so the whole run is skipped.
+      if (isExempt({ release: firstRelease(0, world.options) }, 'rollover')) return undefined;
       // Clocks are corrected when the safety phase ends, which is a jump too.
       if (seen.kind !== 'step' || world.phase !== 'safety') return undefined;
       const records = seen.effects.flatMap((each) => (each.kind === 'persist' ? each.records : []));

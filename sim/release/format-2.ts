@@ -196,5 +196,6 @@ export const FORMAT_2: Release = {
     'audit-log': 'It has no audit log.',
     'audited-actions': 'It has no audit log.',
     'reported-keys': 'It does not block compromised keys.',
+    rollover: 'It cannot use a new CA key.',
   },
 };
