@@ -17,6 +17,7 @@ import { disabledOperators } from './disabled-operators.ts';
 import { dots } from './dots.ts';
 import { durability } from './durability.ts';
 import { durableBeforeVisible } from './durable-before-visible.ts';
+import { expiryVotes } from './expiry-votes.ts';
 import { firstContact } from './first-contact.ts';
 import { keyRotation } from './key-rotation.ts';
 import { lastWords } from './last-words.ts';
@@ -102,4 +103,5 @@ export const CHECKERS: readonly CheckerFactory[] = [
   storms,
   logVotes,
   barriers,
+  expiryVotes,
 ];

@@ -11,6 +11,7 @@ import { digests } from '../invariant/digests.ts';
 import { dots } from '../invariant/dots.ts';
 import { durability } from '../invariant/durability.ts';
 import { durableBeforeVisible } from '../invariant/durable-before-visible.ts';
+import { expiryVotes } from '../invariant/expiry-votes.ts';
 import { firstContact } from '../invariant/first-contact.ts';
 import { leaseEpochs } from '../invariant/lease-epochs.ts';
 import { leases } from '../invariant/leases.ts';
@@ -58,6 +59,7 @@ export const KV = {
     leaseEpochs,
     selfRepair,
     storms,
+    expiryVotes,
   ],
   requiredMarks: [
     'kv-put removed a value',

@@ -5,7 +5,7 @@
 import { HLC_ZERO, nextTimestamp } from '../../core/crdt/hlc.ts';
 import { LATTICES, type Lease } from '../../core/crdt/lattice.ts';
 import { Barrier } from '../../core/gossip/barrier.ts';
-import { ExpiryClock } from '../../core/gossip/expiry-clock.ts';
+import { ClockVotes, ExpiryClock } from '../../core/gossip/expiry-clock.ts';
 import { Peers } from '../../core/gossip/peers.ts';
 import { Leases } from '../../core/lease/leases.ts';
 import type { Json } from '../../core/lib/json.ts';
@@ -76,6 +76,23 @@ export const COMMITS: readonly Mutant[] = [
     options: { ...SWEEPING, tombstoneTtlSecs: 60 },
     build: withoutMetadata('replica/floor/'),
     patches: [expiryClockAhead(0)],
+  },
+  {
+    name: 'GC ignores the clocks of peers',
+    what: 'a node whose clock is ahead purges tombstones that are still young on the others',
+    workload: 'kv',
+    catchers: ['expiry-votes'],
+    seeds: 3,
+    options: {
+      nodes: 3,
+      safetySecs: 120,
+      skewMs: 600_000,
+      tombstoneTtlSecs: 20,
+      sweepIntervalMs: 2000,
+      sweepCautionMs: 9000,
+    },
+    build: AS_IT_IS,
+    patches: [patch(ClockVotes, 'agreedMs', () => (ownMs) => ownMs)],
   },
   {
     name: 'a merge keeps the local status',
