@@ -1,5 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { recordToJson } from '../crdt/delta.ts';
+import { HLC_ZERO, nextTimestamp } from '../crdt/hlc.ts';
+import { deletion, pullEverything, type ReplicaState } from '../crdt/replica.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { Input } from '../modules.ts';
 import { Client, path, read, serialIn } from '../testing/client.ts';
@@ -71,6 +74,23 @@ test('while a member does not answer nothing is refused for good', () => {
   assert.match(reply.body['detail'], 'some cluster nodes did not respond');
   assert.is(reply.header('retry-after'), '1');
   assert.ok(reply.header('replay-nonce'));
+});
+
+test('a member whose records wait for a key scan with another has not answered in full', () => {
+  const cluster = started();
+  const rig = cluster.rig('b');
+  const client = Client.registered(rig);
+  cluster.run(2);
+  rig.settle = () => {};
+  const { id } = client.begin(NO_ORDER, undefined);
+  rig.submit({ kind: 'sync-response', from: 'c', page: EMPTY_PAGE });
+  const node = rig.node.context as { replica: ReplicaState };
+  node.replica = pullEverything(node.replica, 'c');
+  const operator = { kind: 'operator', id: 'x', dot: { origin: 'a.9', seq: 1 } };
+  const fields = { born: 'a.9:1', ...deletion(nextTimestamp(HLC_ZERO, 1, 'a')[0]) };
+  const page = { ...EMPTY_PAGE, records: [recordToJson({ ...operator, fields })] };
+  rig.submit({ kind: 'sync-response', from: 'a', page });
+  assert.is(read(rig.response(id)!).status, 503);
 });
 
 test('members that are known to be away are not waited for', () => {

@@ -81,7 +81,7 @@ export class Barrier {
     return counts !== false;
   }
 
-  /** Notes that a peer will not respond. */
+  /** Notes that a peer will not respond, or not in full. */
   failed(peer: string): void {
     if (this.#running?.left.delete(peer)) this.#running.asked = 'partial';
   }

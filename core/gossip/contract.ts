@@ -186,6 +186,8 @@ export interface SyncResult {
   /** Whether the digests match, if they could be compared. */
   readonly agrees?: boolean | undefined;
   readonly origin?: string | undefined;
+  /** The peer has records for us that have to wait for a later round. */
+  readonly isDeferred?: boolean;
   /** Set if a delta was merged. */
   readonly gain?: {
     /** The kind of each record that was new here. */

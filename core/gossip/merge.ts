@@ -53,7 +53,8 @@ export function mergeDelta(
   if (agrees !== false || !merger.conflicts.mayReconcile(peer, store.now.monoMs)) {
     out.commit(replica, receipt);
     const isMore = result === 'merged' && delta.next !== null;
-    return { ...about, followUp: isMore ? 'again' : 'rest', agrees, gain };
+    const isDeferred = result === 'waits';
+    return { ...about, followUp: isMore ? 'again' : 'rest', isDeferred, agrees, gain };
   }
   out.mark('a divergence was noticed');
   out.log('error', 'replicas have diverged; starting a full sync', { peer });

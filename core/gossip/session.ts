@@ -133,7 +133,7 @@ export function receiveResponse(
   // A key scan must be compared with rows of this very instant. If writes never pause for long
   // enough, the delta is dropped, and the next round fetches it again.
   if (delta.scan !== null && store.snapshot !== store.replica && !store.forgetRows()) {
-    return { followUp: 'rest', seen: undefined, clockMs: delta.clockMs };
+    return { followUp: 'rest', isDeferred: true, seen: undefined, clockMs: delta.clockMs };
   }
   return mergeDelta(store, out, sessions, peer, delta);
 }
