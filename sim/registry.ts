@@ -12,16 +12,12 @@ import type { MarkName } from './check/marks.ts';
 import { CHECKERS } from './invariant/all.ts';
 import { KV } from './kv/workload.ts';
 import { planFaults } from './plan/faults.ts';
+import { workloadFor } from './plan/focus.ts';
 import { inBursts, planAbsences } from './plan/long-runs.ts';
 import { planMembers } from './plan/members.ts';
 import type { Options } from './plan/options.ts';
 import { type Plan, type Planner, planOf } from './plan/plan.ts';
-import {
-  disabledOptions,
-  type WorkloadChoice,
-  type WorkloadName,
-  workloadFor,
-} from './plan/workload.ts';
+import { disabledOptions, type WorkloadChoice, type WorkloadName } from './plan/workload.ts';
 import type { Setup } from './run.ts';
 import type { ActorFactory } from './world/world.ts';
 

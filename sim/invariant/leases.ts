@@ -32,6 +32,8 @@ interface Known {
   /** When the node first saw this version, on its own clock. */
   readonly sinceMonoMs: number;
   readonly boot: number;
+  /** This version was on the disk when the process started. */
+  readonly isInherited?: true;
 }
 
 /** When an owner wrote a version, on its own clock. */
@@ -87,7 +89,7 @@ function knownAtStart({ node, disk }: Observed<'start'>, { nodes }: WorldView): 
   for (const record of disk.records()) {
     const lease = leaseOn(record);
     if (lease === undefined) continue;
-    known.set(keyText(record), { lease, sinceMonoMs, boot });
+    known.set(keyText(record), { lease, sinceMonoMs, boot, isInherited: true });
   }
   return known;
 }
@@ -140,7 +142,7 @@ function leasesIn(input: Input, owner: string): readonly string[] {
   });
 }
 
-/** Reports work that a node starts although it knows that another node holds the lease. */
+/** Reports work that a node starts under another node's lease, or under one of unknown age. */
 function begun(
   known: Map<string, Known>,
   world: WorldView,
@@ -152,10 +154,15 @@ function begun(
   if (effect.kind === 'issue' && effect.request.proof !== undefined) return undefined;
   const id = effect.kind === 'issue' ? effect.request.order : effect.authorization;
   const kind = effect.kind === 'issue' ? 'order' : 'authorization';
-  const lease = known.get(keyText({ kind, id }))?.lease;
+  const { lease, isInherited } = known.get(keyText({ kind, id })) ?? {};
   if (lease === undefined || lease.epoch === Number.MAX_SAFE_INTEGER) return undefined;
-  if (lease.node === world.nodes[node]!.id) return undefined;
-  const end = `n${node} starts work on ${kind} ${id}, but ${lease.node} holds the lease`;
+  const isOwn = lease.node === world.nodes[node]!.id;
+  // A new process cannot tell how old its lease is, so the others may be about to take over.
+  if (isOwn && !isInherited) return undefined;
+  const why = isOwn
+    ? 'has not renewed its lease since it started'
+    : `${lease.node} holds the lease`;
+  const end = `n${node} starts work on ${kind} ${id}, but ${why}`;
   return { promise: BEGUN, nodes: [node], ...about(world, { kind, id }, end) };
 }
 

@@ -60,6 +60,8 @@ interface Book {
 
 interface Open {
   readonly nonce: string;
+  /** As of the request's arrival: a request may wait until its nonce is far outside the window. */
+  readonly issued: Issued | undefined;
   /** The forwarding node says that it has spent the nonce. */
   readonly isSpent: boolean;
   /** The nonce was spent here and the request was forwarded. */
@@ -93,7 +95,12 @@ function judge(
     const { nonce } = factsOf(input.web);
     if (nonce !== undefined) {
       const isSpent = input.via?.isSpent === true;
-      book.open.set(input.request, { nonce, isSpent, hasGone: false });
+      book.open.set(input.request, {
+        nonce,
+        issued: book.fresh.get(nonce),
+        isSpent,
+        hasGone: false,
+      });
       const isFirst = input.via === undefined;
       if (isFirst) ledger.used.set(nonce, (ledger.used.get(nonce) ?? 0) + 1);
     }
@@ -128,13 +135,12 @@ function wrongWith(
   { used, accepted, taken, issuers }: Ledger,
   book: Book,
   node: number,
-  { nonce, isSpent }: Open,
+  { nonce, issued, isSpent }: Open,
   response: WebResponse,
   now: Now,
   world: WorldView,
 ): string | undefined {
   const problem = problemOf(response);
-  const issued = book.fresh.get(nonce);
   if (problem === undefined || OF_HANDLERS.has(problem)) {
     const isForeign = issuers.has(nonce) && issuers.get(nonce) !== node;
     if (issued === undefined && !isForeign) return 'was accepted, but this process never issued it';

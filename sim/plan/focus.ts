@@ -2,8 +2,8 @@
 // state common. Options that a focus does not name get their usual swarm values.
 // Seeds take turns, so any `TURNS.length` consecutive seeds include every focus.
 
-import type { OptionName } from './options.ts';
-import type { WorkloadName } from './workload.ts';
+import type { OptionName, Options } from './options.ts';
+import { type WorkloadName, workloadError } from './workload.ts';
 
 type Swarm = { readonly [name in OptionName]?: readonly number[] };
 
@@ -150,6 +150,8 @@ export function focusOf(seed: number, { safetySecs }: { readonly safetySecs?: nu
   return focus === DAYS && safetySecs !== undefined ? GC : focus;
 }
 
-export function workloadAt(seed: number): WorkloadName {
-  return TURNS[seed % TURNS.length]![1];
+/** The workload that a seed picks, unless it cannot run with the given options. */
+export function workloadFor(seed: number, overrides: Partial<Options>): WorkloadName {
+  const [, workload] = TURNS[seed % TURNS.length]!;
+  return workloadError(workload, overrides) === undefined ? workload : 'acme';
 }

@@ -1,7 +1,6 @@
 // The names of the workloads, and the options that each cannot use. sim/registry.ts has their
 // modules, planners, actors and checkers.
 
-import { workloadAt } from './focus.ts';
 import type { OptionName, Options } from './options.ts';
 
 /** These options stay 0, because they need commands or records of Akamu's own modules. */
@@ -27,12 +26,6 @@ const UNSUPPORTED = {
 export type WorkloadName = keyof typeof UNSUPPORTED;
 
 export type WorkloadChoice = WorkloadName | 'any';
-
-/** The workload that a seed picks, unless it cannot run with the given options. */
-export function workloadFor(seed: number, overrides: Partial<Options>): WorkloadName {
-  const workload = workloadAt(seed);
-  return workloadError(workload, overrides) === undefined ? workload : 'acme';
-}
 
 /** Overrides that turn off the options that a workload cannot use. */
 export function disabledOptions(workload: WorkloadName): Partial<Options> {
