@@ -20,6 +20,7 @@ data:
     crl_url = "http://ca.example.com/ca/crl"
     [admin]
     listen_addr = "0.0.0.0:8081"
+    # List every pod. Each one advertises its own entry, because other pods cannot resolve its bare hostname.
     [gossip]
     peers = ["http://akamu-0.akamu-nodes:8081", "http://akamu-1.akamu-nodes:8081", "http://akamu-2.akamu-nodes:8081"]
     clock_skew_tolerance_secs = 30

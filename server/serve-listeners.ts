@@ -5,6 +5,7 @@ import type { Server } from 'node:http';
 import type { Server as TlsServer } from 'node:https';
 import { hostname } from 'node:os';
 import { caById } from '../core/contract/policy.ts';
+import { sharesAdminPort } from '../io/config/peer-address.ts';
 import { FirstLogin } from './admin/first-login.ts';
 import type { ServerSide } from './admin/route.ts';
 import { programVersion } from './cli/run.ts';
@@ -57,7 +58,7 @@ export class NodeListeners {
     this.#adminTls = adminTls(node, names);
     this.servers = {
       acme,
-      admin: adminServer(engine, exposition(metrics, engine), admin, log),
+      admin: adminServer(engine, exposition(metrics, engine), admin, log, sharesAdminPort(config)),
       ca: caServer(engine, routes, log),
       gossip: peerServer(engine, admin, log),
     };

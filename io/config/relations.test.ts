@@ -44,8 +44,8 @@ const BROKEN: readonly (readonly [text: string, complaint: RegExp])[] = [
     /^2:10 this node is listed as its own peer → remove it/,
   ],
   [
-    '[gossip]\npeers = ["http://127.0.0.1:1", "http://node2.test:8081"]\n',
-    /^2:\d+ other hosts cannot reach this node at http:\/\/127\.0\.0\.1:8081 → set \[admin\] listen_addr/,
+    '[gossip]\nlisten_addr = "127.0.0.1:8082"\npeers = ["http://node2.test:8082"]\n',
+    /^2:\d+ other hosts cannot reach this node at http:\/\/127\.0\.0\.1:8082 → set \[gossip\] listen_addr/,
   ],
   [
     '[gossip]\nadvertise_url = "http://0.0.0.0:8081"\n',

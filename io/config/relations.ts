@@ -8,6 +8,7 @@ import { quote } from './error.ts';
 import type { Path } from './locate.ts';
 import { logViolations } from './log-settings.ts';
 import { emailViolations, noticeViolations } from './notice-relations.ts';
+import { hostOf, sharesAdminPort } from './peer-address.ts';
 import { profileViolations } from './profile-relations.ts';
 import {
   collide,
@@ -269,7 +270,7 @@ function admin({ admin: settings }: Config): readonly Violation[] {
 function gossip({ gossip: settings, baseUrl, admin }: Config): readonly Violation[] {
   if (settings === undefined) return [];
   const { intervalSecs, ownershipTtlSecs, tombstoneTtlSecs, peers } = settings;
-  const found: Violation[] = [...reachability(settings, settings.listenAddr ?? admin.listenAddr)];
+  const found: Violation[] = [...reachability(settings, admin)];
   if (ownershipTtlSecs < MIN_ROUNDS_PER_LEASE * intervalSecs) {
     found.push({
       paths: [
@@ -299,8 +300,8 @@ function gossip({ gossip: settings, baseUrl, admin }: Config): readonly Violatio
 }
 
 /** Other nodes must be able to reach the listener, and a node cannot be its own peer. */
-function reachability(settings: GossipConfig, listenAddr: string): readonly Violation[] {
-  const address = parseListenAddress(listenAddr);
+function reachability(settings: GossipConfig, admin: Config['admin']): readonly Violation[] {
+  const address = parseListenAddress(settings.listenAddr ?? admin.listenAddr);
   const isKnown = address?.kind === 'tcp' && address.port !== 0;
   const url = settings.advertiseUrl ?? (isKnown ? urlOf(address, 'localhost') : undefined);
   const self = url === undefined ? -1 : settings.peers.indexOf(url);
@@ -317,7 +318,8 @@ function reachability(settings: GossipConfig, listenAddr: string): readonly Viol
   }
   if (address === undefined) return [];
   if (url !== undefined) {
-    const isEverywhere = address.kind === 'tcp' && isWildcard(address.host);
+    const isShared = sharesAdminPort({ gossip: settings, admin });
+    const isEverywhere = isShared || (address.kind === 'tcp' && isWildcard(address.host));
     return isEverywhere && !settings.advertiseUrl ? [] : foreignPeers(settings, url);
   }
   return violation(
@@ -332,7 +334,6 @@ function reachability(settings: GossipConfig, listenAddr: string): readonly Viol
 
 /** Peers on other hosts cannot connect to a loopback or wildcard address. */
 function foreignPeers({ peers, advertiseUrl }: GossipConfig, url: string): readonly Violation[] {
-  const hostOf = (text: string): string => new URL(text).hostname.replace(/^\[(.*)\]$/, '$1');
   const foreign = peers.findIndex((peer) => !isLoopback(hostOf(peer)));
   const host = hostOf(url);
   if (!isWildcard(host) && (foreign < 0 || !isLoopback(host))) return [];
@@ -346,7 +347,7 @@ function foreignPeers({ peers, advertiseUrl }: GossipConfig, url: string): reado
   const message = `other hosts cannot reach this node at ${url}`;
   const fix =
     advertiseUrl === undefined
-      ? 'set [admin] listen_addr = "0.0.0.0:8081", or set a separate [gossip] listen_addr'
+      ? 'set [gossip] listen_addr to an address that they can reach, such as "0.0.0.0:8082"'
       : 'use a hostname or address that the other nodes can reach';
   return violation(paths, message, fix);
 }

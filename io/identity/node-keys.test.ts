@@ -27,7 +27,7 @@ test('each damaged fact is named, with what to do', () => {
       // A changed descriptor shows where the wrapped keys are compared with it, at the latest.
       assert.throws(
         () => readNodeKeys(broken, SECRET),
-        /the database metadata entry "node-key\/.*Restore the data/,
+        /node_keys: the database metadata entry "node-key\/.*Restore the data/,
       );
     }
   }

@@ -45,9 +45,9 @@ export class NodeKeyError extends OperatorError {
 
   constructor(fact: FactName, reason: string) {
     super(
-      `the database metadata entry "${fact}" cannot be used: ${reason}. Restore the ` +
-        'database, or the CA key it was written with. Or delete the "node-key/…" entries to ' +
-        'make this a new node, and remove the old one from the cluster. If this is a new node ' +
+      `node_keys: the database metadata entry "${fact}" cannot be used: ${reason}. Restore the ` +
+        'database, or the CA key it was written with. Or delete the "node-key/…" rows from the ' +
+        'table meta to make this a new node, which replaces the old one. If this is a new node ' +
         "that was started before you copied the cluster's CA files to it, start it with an " +
         'empty database',
     );

@@ -10,6 +10,7 @@ import {
   renderErrors,
   warningsOf,
 } from '../../io/config/index.ts';
+import { sharesAdminPort } from '../../io/config/peer-address.ts';
 import { parseListenAddress } from '../../io/config/setting/address.ts';
 import { isLoopbackHost } from '../../io/validate/own-addresses.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
@@ -39,7 +40,11 @@ export async function checkConfig(values: OptionValues, context: Context): Promi
 }
 
 /** Describes who can use an exposed admin listener, which operators share with peers. */
-function whoIsHeard({ admin }: Config): string {
+function whoIsHeard(config: Config): string {
+  const { admin } = config;
+  if (sharesAdminPort(config)) {
+    return `[admin] ${admin.listenAddr}: this port also accepts gossip, and nothing else, from other hosts\n`;
+  }
   const address = parseListenAddress(admin.listenAddr);
   if (address?.kind !== 'tcp' || isLoopbackHost(address.host)) return '';
   return (

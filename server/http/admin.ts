@@ -10,6 +10,7 @@ import { METRICS_CONTENT_TYPE } from '../../io/metrics.ts';
 import type { Engine } from '../node/engine.ts';
 import { isPeerPath } from '../peer/paths.ts';
 import type { GossipListener } from './admin-listener.ts';
+import { isOverLoopback } from './caller.ts';
 import { createServer, send } from './http.ts';
 
 interface Page {
@@ -33,18 +34,27 @@ const UNKNOWN_ROUTE = responseOf(
   ),
 );
 
-/** Creates the server for the admin listener. */
+/**
+ * Creates the server for the admin listener. `isShared`: it is bound to all addresses only for the
+ * sake of peers, so everything but gossip is served over loopback only.
+ */
 export function adminServer(
   engine: Engine,
   metrics: () => string,
   gossip: GossipListener,
   log: Log,
+  isShared: boolean = false,
 ): Server {
+  const peers = peersOnly(gossip);
   const pages: ReadonlyMap<string, () => Page> = new Map([
     ...healthPages(engine, () => engine.reason),
     ['/metrics', () => ({ status: 200, type: METRICS_CONTENT_TYPE, body: metrics() })],
   ]);
   return createServer((message, reply) => {
+    if (isShared && !isOverLoopback(message.socket)) {
+      peers(message, reply);
+      return;
+    }
     const path = pathOf(message.url);
     if (gossip(path, message, reply)) return;
     const isAdminPath = path === '/admin' || path.startsWith('/admin/');
@@ -54,13 +64,16 @@ export function adminServer(
 
 /** Creates a server for peer traffic only. */
 export function peerServer(engine: Engine, gossip: GossipListener, log: Log): Server {
-  return createServer(
-    withHealth(engine, (message, reply) => {
-      const path = pathOf(message.url);
-      if (!isPeerPath(path) || !gossip(path, message, reply)) send(message, reply, NOT_FOUND);
-    }),
-    log,
-  );
+  return createServer(withHealth(engine, peersOnly(gossip)), log);
+}
+
+/** Peers only POST. With another method, a peer path can be a route of the admin API. */
+function peersOnly(gossip: GossipListener): RequestListener {
+  return (message, reply) => {
+    const path = pathOf(message.url);
+    const isGossip = message.method === 'POST' && isPeerPath(path);
+    if (!isGossip || !gossip(path, message, reply)) send(message, reply, NOT_FOUND);
+  };
 }
 
 /** Serves the health checks, and passes other requests to `next`. */

@@ -35,6 +35,14 @@ function beginsHere({ remoteAddress, localAddress, localPort }: Socket): boolean
   return isLoopback(remoteAddress) || remoteAddress === localAddress;
 }
 
+/** Whether both ends are loopback addresses, as on a listener that is bound to loopback. */
+export function isOverLoopback({
+  remoteAddress,
+  localAddress,
+}: Pick<Socket, 'remoteAddress' | 'localAddress'>): boolean {
+  return isLoopback(remoteAddress ?? '') && isLoopback(localAddress ?? '');
+}
+
 export function isEncrypted({ socket }: IncomingMessage): boolean {
   return (socket as Partial<TLSSocket>).encrypted === true;
 }

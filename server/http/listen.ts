@@ -4,10 +4,10 @@
 
 import { chmodSync, lstatSync, unlinkSync } from 'node:fs';
 import type { Server, ServerResponse } from 'node:http';
-import { type AddressInfo, connect } from 'node:net';
+import { type AddressInfo, connect, type ListenOptions } from 'node:net';
 import { InFlight } from '../../core/lib/in-flight.ts';
 import { ownValue } from '../../core/lib/json.ts';
-import { type ListenAddress, parseListenAddress } from '../../io/config/setting/address.ts';
+import { parseListenAddress } from '../../io/config/setting/address.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 
 const FIXES: { readonly [code: string]: string } = {
@@ -22,15 +22,23 @@ const IDLE_CHECK_MS = 50;
 /** The in-flight responses of each server. */
 const underWay = new WeakMap<Server, InFlight<ServerResponse>>();
 
-/** Starts listening and returns the address in use, as text. */
-export async function listen(server: Server, text: string, key: string): Promise<string> {
+/**
+ * Starts listening and returns the address in use, as text. With `everywhere`, only the port counts,
+ * and the server listens on all of the host's IPv4 and IPv6 addresses.
+ */
+export async function listen(
+  server: Server,
+  text: string,
+  key: string,
+  everywhere: boolean = false,
+): Promise<string> {
   const address = parseListenAddress(text);
   if (address === undefined)
     throw new OperatorError(`${key}: "${text}" is not a valid listen address`);
   follow(server);
   try {
     if (address.kind === 'unix') await removeStaleSocket(address.path);
-    await bind(server, address);
+    await bind(server, everywhere && address.kind === 'tcp' ? { port: address.port } : address);
   } catch (error) {
     const { code = '', message } = error as NodeJS.ErrnoException;
     throw new OperatorError(`${key} = "${text}": ${ownValue(FIXES, code) ?? message}`);
@@ -75,10 +83,10 @@ function follow(server: Server): void {
   });
 }
 
-function bind(server: Server, address: ListenAddress): Promise<void> {
+function bind(server: Server, address: ListenOptions): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', reject);
-    server.listen(address.kind === 'unix' ? { path: address.path } : address, () => {
+    server.listen(address, () => {
       server.off('error', reject);
       resolve();
     });

@@ -4,6 +4,7 @@
 
 import { createServer, type Server } from 'node:http';
 import type { Config } from '../../io/config/index.ts';
+import { sharesAdminPort } from '../../io/config/peer-address.ts';
 import { listen } from './listen.ts';
 
 type Name = 'acme' | 'admin' | 'ca' | 'gossip';
@@ -33,9 +34,28 @@ export async function openListeners(
   for (const name of NAMES) {
     const { setting, address } = PLACES[name];
     const text = address(config);
-    if (text !== undefined) addresses[name] = await listen(servers[name], text, setting);
+    if (text === undefined) continue;
+    const shared = name === 'admin' ? await shareAdminPort(config, servers.admin) : undefined;
+    if (shared === undefined) addresses[name] = await listen(servers[name], text, setting);
+    else Object.assign(addresses, { admin: text, gossip: shared });
   }
   return addresses;
+}
+
+/**
+ * Opens the admin port on all addresses, if peers need that. One socket has to serve both purposes,
+ * because a port cannot be bound on loopback and on the wildcard address at once.
+ */
+async function shareAdminPort(config: Config, server: Server): Promise<string | undefined> {
+  if (!sharesAdminPort(config)) return undefined;
+  const setting = `${PLACES.admin.setting} (its port also accepts gossip from other hosts)`;
+  try {
+    return await listen(server, config.admin.listenAddr, setting, true);
+  } catch (error) {
+    // The operator's own proxy may hold this port on the advertised address.
+    if (config.gossip?.advertiseUrl !== undefined) return undefined;
+    throw error;
+  }
 }
 
 /** Rejects if an address cannot be bound. Runs early, before anything has been created. */

@@ -8,7 +8,8 @@ import { assert } from '../../core/lib/assert.ts';
 import type { ClusterOptions as GossipOptions } from '../../core/runtime/contract.ts';
 import type { ChannelLimits } from '../../io/channel/channel.ts';
 import type { Config, GossipConfig } from '../../io/config/index.ts';
-import { parseListenAddress, urlOf } from '../../io/config/setting/address.ts';
+import { ownUrl } from '../../io/config/peer-address.ts';
+import { parseListenAddress } from '../../io/config/setting/address.ts';
 import { readDescriptor } from '../../io/identity/descriptor.ts';
 import type { CertificateAuthority } from '../ca/ca.ts';
 import { GOSSIP_PATHS } from '../peer/paths.ts';
@@ -24,11 +25,10 @@ const BULK_PAGE: DeltaLimits = { records: 2_000, bytes: 2 * 1024 * 1024 };
 const INFLATED_BYTES = 64 * 1024 * 1024;
 
 /** Where other nodes find this one's admin listener. */
-export function advertisedUrl({ gossip, admin }: Config, hostname: string): string {
-  if (gossip?.advertiseUrl !== undefined) return gossip.advertiseUrl;
-  const address = parseListenAddress(gossip?.listenAddr ?? admin.listenAddr);
-  assert(address?.kind === 'tcp', 'the configuration refuses a cluster on a Unix socket');
-  return urlOf(address, hostname);
+export function advertisedUrl(config: Config, hostname: string): string {
+  const url = ownUrl(config, hostname);
+  assert(url !== undefined, 'the configuration refuses a cluster on a Unix socket');
+  return url;
 }
 
 /** The host names at which operators can reach this machine. */

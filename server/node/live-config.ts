@@ -29,6 +29,7 @@ export type Reloaded =
 
 export class LiveConfig {
   #current: Config;
+  readonly #started: Config;
   readonly #read: () => LoadResult;
   readonly #putInForce: (config: Config) => void;
   readonly #log: Log;
@@ -42,6 +43,7 @@ export class LiveConfig {
     report: Report,
   ) {
     this.#current = current;
+    this.#started = current;
     this.#read = read;
     this.#putInForce = putInForce;
     this.#log = log;
@@ -63,7 +65,7 @@ export class LiveConfig {
     }
     // Moving a secret to another source is not a change of its setting.
     const current = { ...this.#current, externalSecrets: loaded.config.externalSecrets };
-    const { next, changed, needRestart } = reloadChanges(current, loaded.config);
+    const { next, changed, needRestart } = reloadChanges(current, loaded.config, this.#started);
     this.#putInForce(next);
     this.#current = next;
     this.#log.setLevel(next.log.level);

@@ -31,6 +31,13 @@ test('the format of the log waits for a restart', () => {
   assert.equal(needRestart, ['log.format']);
 });
 
+test('the first peer on another host waits for a restart, which opens the admin port to it', () => {
+  const [none, remote] = [config('[gossip]\n'), config('[gossip]\npeers = ["http://b:8081"]\n')];
+  const { next, needRestart } = reloadChanges(none, remote);
+  assert.equal([next.gossip?.peers, needRestart], [[], ['gossip.peers']]);
+  assert.equal(reloadChanges(none, remote, remote).changed, ['gossip.peers'], 'it is open already');
+});
+
 test('peers change while the server runs; the rest of [gossip], and having it, wait', () => {
   const first = '[gossip]\nadvertise_url = "http://d:1"\npeers = ["http://a:1", "http://b:1"]\n';
   const loaded = config(

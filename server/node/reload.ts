@@ -2,6 +2,7 @@
 // restart. Invariant: every changed key is one or the other; none is silently dropped.
 
 import type { Config, GossipConfig } from '../../io/config/index.ts';
+import { sharesAdminPort } from '../../io/config/peer-address.ts';
 
 /**
  * Keys of `server` that take effect at once, as `profiles`, `policy`, `email_challenge`, `notices`, `log.level`,
@@ -45,11 +46,19 @@ export interface ReloadChanges {
   readonly needRestart: readonly string[];
 }
 
-export function reloadChanges(current: Config, loaded: Config): ReloadChanges {
+/** `started` is the configuration that the listeners were opened with. */
+export function reloadChanges(
+  current: Config,
+  loaded: Config,
+  started: Config = current,
+): ReloadChanges {
   const server = { ...current.server, ...pick(loaded.server, LIVE_SERVER) };
   const admin = { ...current.admin, ...pick(loaded.admin, LIVE_ADMIN) };
   const log = { ...current.log, level: loaded.log.level };
-  const gossip = withPeers(current.gossip, loaded.gossip);
+  const withNewPeers = withPeers(current.gossip, loaded.gossip);
+  // The first peer on another host needs the admin port reopened, and this node a new URL.
+  const needsPort = sharesAdminPort({ admin, gossip: withNewPeers }) && !sharesAdminPort(started);
+  const gossip = needsPort ? current.gossip : withNewPeers;
   const ca = current.ca.map((own) => {
     const { caaIdentities } = loaded.ca.find(({ id }) => id === own.id) ?? own;
     return { ...own, caaIdentities };

@@ -62,8 +62,10 @@ const GOSSIP: Keys<GossipConfig> = {
     format: 'listen-address',
     optional: true,
     example: '0.0.0.0:8082',
-    doc: 'Separate listener for gossip, so that the admin listener can stay on loopback.',
-    breaks: "Use this port in the other nodes' peers. If unset, gossip uses the admin listener.",
+    doc: 'Separate listener for gossip.',
+    breaks:
+      "Use this port in the other nodes' peers. If unset, gossip uses the admin port. If that is " +
+      'on loopback and a peer is on another host, it accepts gossip, and only gossip, from other hosts.',
   },
   advertise_url: {
     type: 'text',
