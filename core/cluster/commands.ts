@@ -4,12 +4,14 @@
 
 import type { Context, Transaction } from '../contract/akamu.ts';
 import { digestFrom } from '../crdt/digest.ts';
+import type { Draft } from '../crdt/record.ts';
 import { compareDay, type ReplicaState, vectorOf } from '../crdt/replica.ts';
 import type { VersionVector } from '../crdt/version-vector.ts';
-import { type NodeDescriptor, readDescriptor } from '../gossip/descriptor.ts';
+import { descriptorIn, type NodeDescriptor, readDescriptor } from '../gossip/descriptor.ts';
 import type { Gossip } from '../gossip/gossip.ts';
 import { rejectionOf, storedDescriptor } from '../gossip/handshake.ts';
 import type { MembershipView } from '../gossip/membership.ts';
+import { replacedBy } from '../gossip/replacement.ts';
 import { audit } from '../object/audit-trail.ts';
 import { done, refusal } from '../runtime/result.ts';
 import { callsOf } from './forwarding.ts';
@@ -47,6 +49,9 @@ export function clusterStatus(tx: Transaction, cluster: Gossip) {
     /** Configured URLs that belong to no member and have had no handshake since startup. */
     strangers: membership.unidentified.filter((url) => !isOfMember(membership, url)),
     removed: [...membership.removed].sort(),
+    replaced: Object.fromEntries(
+      [...membership.replaced].map(([node, { successor }]) => [node, successor]),
+    ),
     leases: tx.node.leases!.size,
     redemptions: callsOf(tx.node).size,
   });
@@ -89,7 +94,7 @@ export function lags({ gossip, replica }: Context): Map<string, number> {
   if (gossip === undefined) return new Map();
   const { membership, rounds } = gossip;
   const ours = vectorOf(replica);
-  const nodes = [...membership.members.keys()];
+  const nodes = membership.present.map(({ node }) => node);
   return new Map(nodes.map((node) => [node, lag(rounds.seenBy(node) ?? ours, ours)]));
 }
 
@@ -147,7 +152,18 @@ export function removeNode(
     tx.put('node', node, { status: 'removed' });
     audit(tx, { kind: 'node-removed', node, by });
   }
-  return done({ node, status: 'removed' });
+  const successor = successorOf(membership, known);
+  return done({ node, status: 'removed', ...(successor !== undefined && { successor }) });
+}
+
+/** The member that has taken over a node's URL. Its host must keep the CA key. */
+function successorOf(membership: MembershipView, record: Draft): string | undefined {
+  const { self, present } = membership;
+  const [url, recorded] = [descriptorIn(record)?.url, replacedBy(record)];
+  const successor = recorded ?? membership.successorOf(record.id);
+  return [self, ...present].find(({ node, url: own }) => {
+    return node !== record.id && (node === successor || own === url);
+  })?.node;
 }
 
 function incarnationOf(origin: string): string {

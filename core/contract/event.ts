@@ -42,6 +42,8 @@ interface Fields {
   'ca-file-added': { id: string; file: string } & MaybeBy;
   'node-registered': { node: string; url: string } & MaybeBy;
   'node-removed': { node: string } & MaybeBy;
+  'node-replaced': { node: string; successor: string };
+  'node-reinstated': { node: string };
   'node-key-rotated': { node: string } & MaybeBy;
   'peer-introduced': { peer: string; node: string };
   'operator-created': Operator & Rights & By;
@@ -89,6 +91,10 @@ const EVENTS = {
     'ca-file-added': ['info', 'ca', 'CA file imported', 'ca: took over what was signed for a CA'],
     'node-registered': ['info', 'gossip', 'node registered', 'gossip: node registered'],
     'node-removed': ['warn', 'gossip', 'node permanently removed', 'gossip: node removed for good'],
+    'node-replaced': ['info', 'gossip', 'node replaced by a new node at its URL',
+      'gossip: node replaced'],
+    'node-reinstated': ['warn', 'gossip', 'replaced node is running; it is a member again',
+      'gossip: node reinstated'],
     'node-key-rotated': ['info', 'gossip', 'node KEM key rotated',
       'gossip: this node has replaced its KEM key'],
     'peer-introduced': ['info', 'gossip', 'peer introduced itself',

@@ -12,7 +12,12 @@ function whom(
   peers: readonly string[],
   strangers: number,
 ): Parameters<Bootstrap['knowsEnough']>[1] {
-  return { peers, unidentified: Array(strangers).fill('http://x'), isPassive: false };
+  return {
+    peers,
+    unidentified: Array(strangers).fill('http://x'),
+    unanswered: [],
+    isPassive: false,
+  };
 }
 
 test('a node with a new database does not serve while it has met nobody, however long', () => {

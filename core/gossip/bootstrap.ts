@@ -1,6 +1,6 @@
 // The initial sync: tracks which peers this process has fully synced with, and decides when the
 // node may serve. A node with a new database waits for an established peer, or it would reject
-// accounts that exist. If all nodes are new, they start together.
+// accounts that exist. If all the nodes that answer are new, they start together.
 // Invariant: a node that has served before waits for a bounded time, whichever peers are up.
 
 import type { Schema } from '../crdt/schema.ts';
@@ -67,6 +67,11 @@ export class Bootstrap {
     return true;
   }
 
+  /** Notes a failed handshake, which may be the last thing that a new cluster waits for. */
+  missed(monoMs: number): void {
+    if (!this.#knowsEnough && this.#met.size > 0) this.#nextMonoMs = monoMs;
+  }
+
   /** Forgets all other peers. */
   keep(peers: readonly string[]): void {
     for (const peer of this.#met) if (!peers.includes(peer)) this.#met.delete(peer);
@@ -75,7 +80,7 @@ export class Bootstrap {
   /** Whether this node may serve; once true, it stays true. `isEstablished`: it served before. */
   knowsEnough(
     isEstablished: boolean,
-    membership: Pick<Membership, 'peers' | 'unidentified' | 'isPassive'>,
+    membership: Pick<Membership, 'peers' | 'unidentified' | 'unanswered' | 'isPassive'>,
     monoMs: number,
   ): boolean {
     const startMonoMs = (this.#startMonoMs ??= monoMs);
@@ -85,7 +90,10 @@ export class Bootstrap {
     // A passive node calls no peers, so it would wait forever.
     const peers = membership.isPassive ? [] : membership.peers;
     const hasNobody = peers.length + strangers === 0;
-    const hasAll = strangers === 0 && peers.every((peer) => this.#met.has(peer));
+    // After a first sync, a URL that was tried and has never answered does not hold up a new
+    // cluster. A known member does, because it may have data.
+    const excused = this.#met.size > 0 ? membership.unanswered.length : 0;
+    const hasAll = strangers === excused && peers.every((peer) => this.#met.has(peer));
     const isAnyone = wasEstablished && this.#met.size > 0;
     const sinceMonoMs = wasEstablished ? startMonoMs : this.#firstMonoMs;
     const isOver = sinceMonoMs !== undefined && monoMs - sinceMonoMs >= this.#timeoutMs;

@@ -16,6 +16,8 @@ import type { NodeDescriptor } from './descriptor.ts';
 export interface Instant {
   readonly now: Now;
   readonly replica: ReplicaState;
+  /** Why the application cannot serve clients, if it cannot. */
+  readonly unready?: string | undefined;
 }
 
 /** Read access to the records. Any read may throw a cache miss; the step is then repeated. */
@@ -102,6 +104,8 @@ export type StoreInput =
   | Sync
   | { readonly kind: 'load-members'; readonly afterId?: string }
   | { readonly kind: 'announce' | 'establish' | 'scrub' | 'adopt-orphans' }
+  | { readonly kind: 'reinstate'; readonly node: string }
+  | { readonly kind: 'replace'; readonly node: string; readonly successor: string }
   | { readonly kind: 'register'; readonly descriptor: NodeDescriptor }
   | {
       readonly kind: 'rotate';
@@ -142,6 +146,8 @@ export type MemoryInput =
 
 /** Changes of membership that the application may want to audit. */
 export type MembershipEvent =
+  | { readonly kind: 'node-replaced'; readonly node: string; readonly successor: string }
+  | { readonly kind: 'node-reinstated'; readonly node: string }
   | { readonly kind: 'peer-introduced'; readonly peer: string; readonly node: string }
   | { readonly kind: 'node-key-rotated'; readonly node: string; readonly by: string | undefined };
 

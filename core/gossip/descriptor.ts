@@ -41,7 +41,7 @@ export const NODE = kind('node', {
   isUrgent: true,
 });
 
-const NODE_ID = /^[A-Za-z0-9_-]{1,64}$/;
+export const NODE_ID: RegExp = /^[A-Za-z0-9_-]{1,64}$/;
 const URL = /^https?:\/\/[\x21-\x7e]*[\x21-\x2e\x30-\x7e]$/;
 const BASE64URL = /^[A-Za-z0-9_-]+$/;
 

@@ -40,6 +40,7 @@ import { announce, loadMembers, receiveHandshake, register } from './handshake.t
 import { Maintenance } from './maintenance.ts';
 import { Membership, type MembershipOptions, type MembershipView } from './membership.ts';
 import { Peers } from './peers.ts';
+import { reinstate, replace } from './replacement.ts';
 import { type RoundOptions, Rounds } from './rounds.ts';
 import {
   answerRequest,
@@ -82,6 +83,8 @@ export class Gossip {
   readonly #bootstrap: Bootstrap;
   readonly #maintenance: Maintenance;
   readonly #votes: ClockVotes;
+  /** Peers whose first sync is complete but not logged yet. */
+  readonly #firstContacts = new Set<string>();
   #quietFromMs = 0;
   #hasServed = false;
   /** Log lines that the next `flush` returns. */
@@ -143,7 +146,7 @@ export class Gossip {
         this.#tick(node, out);
         break;
       case 'flush':
-        this.#flush(monoMs, out);
+        this.#flush(node, out);
         break;
       case 'committed':
         this.#committed(node, input.records, input.isMerge, out);
@@ -158,15 +161,18 @@ export class Gossip {
         this.#membership.markLoaded();
         break;
       case 'identified':
-        this.#membership.met(input.url, input.descriptor);
+        this.#membership.met(input.url, input.descriptor, monoMs);
         break;
       case 'rotated':
         this.#membership.renew(input.descriptor);
         break;
       case 'heard':
+        this.#heard(input.peer, false, monoMs, out);
+        this.#peers.heard(input.peer, monoMs);
+        break;
       case 'unresponsive':
       case 'legacy':
-        this.#peers[input.kind](input.peer, monoMs);
+        this.#peers[input.kind](input.peer);
         break;
       case 'client-request':
         this.#quietFromMs = node.now.wallMs + LIMITS.quietMs;
@@ -193,6 +199,15 @@ export class Gossip {
         return;
       case 'handshake-failed':
         membership.missed(input.url, input.reason, now.monoMs);
+        this.#bootstrap.missed(now.monoMs);
+        return;
+      case 'replace':
+        // The member may have been heard from since this was queued.
+        if (membership.successorOf(input.node) !== input.successor) return;
+        replace(store, out, input.node, input.successor);
+        return;
+      case 'reinstate':
+        reinstate(store, out, input.node);
         return;
       case 'load-members':
         loadMembers(store, out, membership, input.afterId);
@@ -290,6 +305,7 @@ export class Gossip {
     const isSynced = this.awaited(node) === undefined;
     this.#bootstrap.looked(monoMs);
     const serves = isSynced && !membership.isRemoved;
+    this.#logFirstContacts(node);
     if (serves && !this.#hasServed) this.#lines.log('info', 'node is ready to serve requests');
     this.#hasServed = serves;
     const reason = this.#rounds.isRoundDue(monoMs) ? 'round' : 'news';
@@ -302,7 +318,8 @@ export class Gossip {
       out.push({ kind: 'send-handshake', url });
   }
 
-  #flush(monoMs: number, out: Effects): void {
+  #flush(node: Instant, out: Effects): void {
+    const { monoMs } = node.now;
     const membership = this.#membership;
     const news = membership.takeNews();
     if (news.length > 0) {
@@ -311,6 +328,7 @@ export class Gossip {
       this.#sessions.codecs.keep(membership.members);
       this.#peers.prune();
     }
+    this.#logFirstContacts(node);
     out.push(...news, ...this.#lines.list.splice(0));
     for (const { descriptor, url } of membership.removalNotices.takeDue()) {
       const peer = descriptor.node;
@@ -351,16 +369,42 @@ export class Gossip {
   ): void {
     const { followUp, clockMs, gain } = result;
     if (followUp === 'again' || followUp === 'rest') this.#votes.hear(peer, clockMs, monoMs);
+    const before = this.#peers.statusOf(peer).origin;
+    if (before !== undefined && before !== (result.origin ?? before))
+      this.#membership.restarted(peer);
+    this.#heard(peer, isResponse, monoMs, out);
     this.#peers.synced(peer, isResponse, result, monoMs, out);
     if (gain === undefined) return;
     this.#bootstrap.brought(gain.kinds);
-    if (!gain.isComplete || !isResponse || !this.#bootstrap.met(peer, gain.isEstablished, monoMs))
+    if (gain.isComplete && isResponse && this.#bootstrap.met(peer, gain.isEstablished, monoMs))
+      this.#firstContacts.add(peer);
+  }
+
+  /** Operators take this log line to mean that the node is ready, so it waits until that is true. */
+  #logFirstContacts(node: Instant): void {
+    if (this.#firstContacts.size === 0 || (this.awaited(node) ?? node.unready) !== undefined)
       return;
-    this.#lines.log('info', 'first-contact merge complete', {
-      peer: this.#membership.urlOf(peer),
-      ...this.#bootstrap.counts,
-      cluster_nodes: this.#membership.members.size + 1,
-    });
+    const membership = this.#membership;
+    for (const peer of this.#firstContacts) {
+      if (!membership.members.has(peer)) continue;
+      this.#lines.log('info', 'first-contact merge complete', {
+        peer: membership.urlOf(peer),
+        ...this.#bootstrap.counts,
+        cluster_nodes: membership.present.length + 1,
+      });
+    }
+    this.#firstContacts.clear();
+  }
+
+  /** A message shows that its sender is alive, and may show that its predecessor is not. */
+  #heard(peer: string, isResponse: boolean, monoMs: number, out: Effects): void {
+    const membership = this.#membership;
+    if (membership.replaced.has(peer))
+      out.push({ kind: 'queue', input: { kind: 'reinstate', node: peer } });
+    membership.heard(peer, monoMs, isResponse ? membership.urlOf(peer) : undefined);
+    const silenceMs = LIMITS.silentTurns * this.#rounds.rotationMs;
+    for (const node of membership.overdue(peer, monoMs, silenceMs))
+      out.push({ kind: 'queue', input: { kind: 'replace', node, successor: peer } });
   }
 }
 

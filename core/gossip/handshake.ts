@@ -16,8 +16,10 @@ import {
 } from './descriptor.ts';
 import type { Effects } from './effects.ts';
 import type { Membership, MembershipView } from './membership.ts';
+import { reinstate } from './replacement.ts';
 
 const THIS_NODE = 'this peer is the node itself; remove it from [gossip] peers';
+const OWN_ENTRY = 'skipping this node in [gossip] peers';
 const COPIED =
   'another node has the same node ID, probably from a copied database; ' +
   'stop one of them and start it with an empty database';
@@ -79,9 +81,11 @@ export function receiveHandshake(
   const peer = url ?? descriptor.url;
   if (node === membership.self.node) {
     const isHere = descriptor.url === membership.self.url;
-    const message = isHere ? THIS_NODE : COPIED;
-    if (membership.isNewRefusal(peer, message))
-      out.log(isHere ? 'warn' : 'error', message, { peer });
+    // Nodes that share one config file all list themselves.
+    const here =
+      peer === descriptor.url ? (['info', OWN_ENTRY] as const) : (['warn', THIS_NODE] as const);
+    const [level, message] = isHere ? here : (['error', COPIED] as const);
+    if (membership.isNewRefusal(peer, message)) out.log(level, message, { peer });
     if (isHere) membership.met(url, descriptor);
     // Keep trying: the operator will replace the copy with another node.
     else if (url !== null) membership.missed(url, COPIED, store.now.monoMs);
@@ -89,7 +93,10 @@ export function receiveHandshake(
   }
   if (register(store, out, descriptor)) {
     out.push({ kind: 'event', event: { kind: 'peer-introduced', peer, node } });
-  } else if (url !== null) out.log('info', 'peer introduced itself', { peer, node });
+  } else {
+    if (url !== null) out.log('info', 'peer introduced itself', { peer, node });
+    reinstate(store, out, node);
+  }
   out.afterCommit({ kind: 'identified', url, descriptor });
 }
 

@@ -129,6 +129,8 @@ test('a URL that answers with our own id is said to be ours, and not called agai
   const rig = cluster.rig('a');
   rig.submit({ kind: 'configure', policy: rig.policy, peers: [urlOf('a')] });
   cluster.run(20);
+  assert.equal(logged(rig, /skipping this node in/), ['info']);
+  rig.submit({ kind: 'handshake', url: 'http://alias', descriptor: descriptorOf('a') });
   assert.equal(logged(rig, /this peer is the node itself/), ['warn']);
   assert.equal(administer(rig, { kind: 'status' }).body['strangers'], []);
 });

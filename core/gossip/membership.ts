@@ -17,7 +17,9 @@ import {
   sameKeys,
 } from './descriptor.ts';
 import { RemovalNotices } from './removal-notices.ts';
+import { replacedBy } from './replacement.ts';
 import { Rounds } from './rounds.ts';
+import { Succession } from './succession.ts';
 
 export interface MembershipOptions {
   readonly self: NodeDescriptor;
@@ -32,12 +34,16 @@ export interface MembershipOptions {
 interface Contact {
   /** The node that sent a handshake for this URL, which may be this node itself. */
   readonly node: string | undefined;
-  /** The node that answered our last call there. Unlike `node`, no caller can claim this. */
-  readonly found?: string | undefined;
   /** The node that was there before the URL stopped answering. */
   readonly formerly?: string | undefined;
   /** Consecutive failed handshakes. */
   readonly failures: number;
+}
+
+/** A former member, and the node that now runs at its URL. */
+export interface Replaced {
+  readonly descriptor: NodeDescriptor;
+  readonly successor: string;
 }
 
 const UNIDENTIFIED: Contact = { node: undefined, failures: 0 };
@@ -53,7 +59,10 @@ export type MembershipView = Pick<
   | 'present'
   | 'peers'
   | 'removed'
+  | 'replaced'
+  | 'successorOf'
   | 'unidentified'
+  | 'unanswered'
   | 'urlOf'
   | 'withIssuer'
   | 'hasRoomFor'
@@ -71,6 +80,8 @@ export class Membership {
   /** Node IDs by the issuer bytes in their nonces, in hexadecimal. */
   readonly #issuers = new Map<string, string>();
   readonly #removed = new Set<string>();
+  readonly #replaced = new Map<string, Replaced>();
+  readonly #succession = new Succession();
   #refusals = new Map<string, string>();
   #news: GossipEffect[] = [];
   #isLoaded = false;
@@ -102,7 +113,7 @@ export class Membership {
     return this.#isLoaded;
   }
 
-  /** The other nodes whose messages are accepted, by ID. */
+  /** The other nodes, by ID. */
   get members(): ReadonlyMap<string, NodeDescriptor> {
     return this.#members;
   }
@@ -111,21 +122,24 @@ export class Membership {
     return this.#removed;
   }
 
+  /** Nodes that were rebuilt under a new ID. They become members again if they turn up. */
+  get replaced(): ReadonlyMap<string, Replaced> {
+    return this.#replaced;
+  }
+
   /** Configured URLs that have no completed handshake. */
   get unidentified(): readonly string[] {
     return [...this.#contacts].filter(([, { node }]) => node === undefined).map(([url]) => url);
   }
 
-  /**
-   * The members, except those whose URL now belongs to another node. A node that lost its database
-   * returns at the same URL with a new ID, and the old ID is never heard from again. If it does
-   * turn up elsewhere, it announces its new URL and counts again.
-   */
+  /** The members, except those whose URL now belongs to another node. */
   get present(): readonly NodeDescriptor[] {
-    return [...this.#members.values()].filter(({ node, url }) => {
-      const found = this.#contacts.get(url)?.found;
-      return found === undefined || found === node;
-    });
+    return [...this.#members.values()].filter(({ node }) => this.successorOf(node) === undefined);
+  }
+
+  /** The unidentified URLs at which a handshake has failed, and no node was ever found. */
+  get unanswered(): readonly string[] {
+    return [...this.#contacts].filter(([, { failures }]) => failures > 0).map(([url]) => url);
   }
 
   /** The members to gossip with. */
@@ -140,10 +154,12 @@ export class Membership {
 
   /** A member's URL: the configured one that it answers at, or else the one in its descriptor. */
   urlOf(node: string): string {
-    for (const [url, contact] of this.#contacts) {
-      if ((contact.node ?? contact.formerly) === node) return url;
-    }
-    return this.#members.get(node)?.url ?? '';
+    return this.#configuredUrlOf(node) ?? this.#members.get(node)?.url ?? '';
+  }
+
+  /** The node that has displaced this member at its URL, if any (succession.ts). */
+  successorOf(node: string): string | undefined {
+    return this.#succession.successorOf(node);
   }
 
   /** The member whose nonces start with these bytes, in hexadecimal. */
@@ -178,7 +194,7 @@ export class Membership {
       if (isForeign && this.#isLoaded) this.#isMisrepresented = true;
     }
     if (fields['status'] === 'removed') this.#observeRemoved(id);
-    else if (id !== this.self.node) this.#observeMember(id, descriptor);
+    else if (id !== this.self.node) this.#observeMember(id, descriptor, replacedBy(record));
   }
 
   /** Notes that all `node` records have been observed. */
@@ -188,18 +204,36 @@ export class Membership {
   }
 
   /** Notes a handshake at a configured URL, or (null) one in which the peer called us. */
-  met(url: string | null, descriptor: NodeDescriptor): void {
+  met(url: string | null, descriptor: NodeDescriptor, monoMs?: number): void {
+    const { node } = descriptor;
+    this.heard(node, monoMs, url ?? undefined);
     const at = url ?? descriptor.url;
     const contact = this.#contacts.get(at);
     if (contact === undefined) return;
-    const { node } = descriptor;
     const known = contact.node ?? contact.formerly;
     const isClaim = url === null && known !== undefined && known !== node;
-    const found = url !== null || contact.found === node ? node : undefined;
     // If a caller claims another node's URL, verify that with a handshake of our own.
-    const next = isClaim ? UNIDENTIFIED : { node, found, failures: 0 };
-    if (next.found !== contact.found) this.#isChanged = true;
-    this.#setContact(at, next);
+    this.#setContact(at, isClaim ? UNIDENTIFIED : { node, failures: 0 });
+  }
+
+  /** Notes a message from a node. `url`: the message answered our own call there. */
+  heard(node: string, monoMs: number | undefined, url?: string): void {
+    const descriptor = node === this.self.node ? this.self : this.#members.get(node);
+    if (descriptor === undefined) return;
+    if (this.#succession.heard(node, monoMs)) this.#isChanged = true;
+    if (url === undefined) return;
+    const expected = this.#expectedAt(url, descriptor);
+    if (this.#succession.answered(node, url, expected)) this.#isChanged = true;
+  }
+
+  /** Notes that a member runs as a new process. Call it before `heard`. */
+  restarted(node: string): void {
+    this.#succession.restarted(node);
+  }
+
+  /** The members that `successor` has displaced, and that have been silent for `silenceMs`. */
+  overdue(successor: string, monoMs: number, silenceMs: number): readonly string[] {
+    return this.#succession.overdue(successor, monoMs, silenceMs);
   }
 
   /** Notes that a handshake at a configured URL failed or was rejected. */
@@ -221,7 +255,7 @@ export class Membership {
   doubt(node: string): void {
     for (const [url, contact] of this.#contacts) {
       if (contact.node !== node) continue;
-      this.#setContact(url, { ...UNIDENTIFIED, found: contact.found, formerly: node });
+      this.#setContact(url, { ...UNIDENTIFIED, formerly: node });
     }
   }
 
@@ -262,7 +296,9 @@ export class Membership {
     const news = this.#news;
     if (this.#isChanged) {
       const leaving = this.#isRemoved ? [] : this.removalNotices.descriptors;
-      const members = this.#isRemoved ? [] : [...this.#members.values(), ...leaving];
+      const former = [...this.#replaced.values()].slice(-LIMITS.members);
+      const others = [...leaving, ...former.map(({ descriptor }) => descriptor)];
+      const members = this.#isRemoved ? [] : [...this.#members.values(), ...others];
       const farewells = leaving.map(({ node }) => node);
       const refused = [...this.#removed].filter((node) => !this.removalNotices.has(node));
       const removed = refused.slice(0, LIMITS.removedMembers);
@@ -277,11 +313,9 @@ export class Membership {
     if (this.#removed.has(id)) return;
     this.#removed.add(id);
     const [descriptor, url] = [this.#members.get(id), this.urlOf(id)];
-    this.#members.delete(id);
-    const issuer = toHex(issuerOf(id));
-    if (this.#issuers.get(issuer) === id) this.#issuers.delete(issuer);
+    this.#drop(id);
+    this.#replaced.delete(id);
     if (descriptor !== undefined && this.#isLoaded) this.notifyRemoved(descriptor, url);
-    this.#isChanged = true;
     if (id !== this.self.node) return;
     this.#isRemoved = true;
     this.#planHandshakes();
@@ -290,13 +324,21 @@ export class Membership {
     });
   }
 
-  #observeMember(id: string, descriptor: NodeDescriptor | undefined): void {
+  #observeMember(id: string, descriptor: NodeDescriptor | undefined, successor?: string): void {
     if (descriptor === undefined || descriptor.node !== id || this.#removed.has(id)) return;
     const known = this.#members.get(id);
-    if (sameDescriptor(known, descriptor) || !this.isGenuine(descriptor)) return;
+    if (sameDescriptor(known, descriptor) && successor === undefined) return;
+    if (!this.isGenuine(descriptor)) return;
     // Ignore a replayed descriptor from before a key rotation.
     if (known !== undefined && known.madeMs > descriptor.madeMs) return;
+    if (successor !== undefined) {
+      this.#observeReplaced({ descriptor, successor });
+      return;
+    }
     if (!this.hasRoomFor(id)) return;
+    // Some node has heard from it, so it runs alongside its supposed successor.
+    if (this.#replaced.delete(id)) this.#succession.heard(id, undefined);
+    if (known !== undefined && known.url !== descriptor.url) this.#succession.moved(id);
     if (known !== undefined && known.kem !== descriptor.kem) {
       this.#log('info', 'peer rotated its KEM key', { peer: id });
     }
@@ -307,6 +349,45 @@ export class Membership {
     const issuer = toHex(issuerOf(id));
     if (!this.#issuers.has(issuer)) this.#issuers.set(issuer, id);
     this.#isChanged = true;
+  }
+
+  #observeReplaced(replaced: Replaced): void {
+    const { node } = replaced.descriptor;
+    this.#drop(node);
+    // A passive node would never call to prove that it is alive, so look for it.
+    this.doubt(node);
+    this.#replaced.set(node, replaced);
+    // The oldest entry makes room. That node can still return with a handshake.
+    const [oldest] = this.#replaced.keys();
+    if (this.#replaced.size > LIMITS.removedMembers) this.#replaced.delete(oldest!);
+  }
+
+  #drop(id: string): void {
+    this.#members.delete(id);
+    this.#succession.forget(id);
+    const issuer = toHex(issuerOf(id));
+    if (this.#issuers.get(issuer) === id) this.#issuers.delete(issuer);
+    this.#isChanged = true;
+  }
+
+  /** The other members that were thought to be at the URL where `found` has answered. */
+  #expectedAt(url: string, found: NodeDescriptor): readonly string[] {
+    const expected = [...this.#members.values()].filter(({ node, url: advertised }) => {
+      const known = this.#succession.answeredAt(node) ?? this.#configuredUrlOf(node);
+      if (known !== undefined) return known === url;
+      // We may list the host under another name than it advertises, unless the member is at a
+      // configured URL that has not answered yet.
+      const isAlias = advertised === found.url && this.unidentified.every((each) => each === url);
+      return advertised === url || isAlias;
+    });
+    return expected.map(({ node }) => node).filter((node) => node !== found.node);
+  }
+
+  #configuredUrlOf(node: string): string | undefined {
+    for (const [url, contact] of this.#contacts) {
+      if ((contact.node ?? contact.formerly) === node) return url;
+    }
+    return undefined;
   }
 
   #setContact(url: string, contact: Contact): void {

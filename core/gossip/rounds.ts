@@ -133,11 +133,15 @@ export class Rounds {
     }
   }
 
+  /** How long it takes until every peer has had a turn. */
+  get rotationMs(): number {
+    const { intervalMs, fanOut } = this.#options;
+    return intervalMs * (fanOut === 0 ? 1 : Math.ceil(this.#peers.size / fanOut));
+  }
+
   /** The peers that were heard from recently. */
   live(monoMs: number): readonly string[] {
-    const { intervalMs, fanOut } = this.#options;
-    const turns = fanOut === 0 ? 1 : Math.ceil(this.#peers.size / fanOut);
-    const sinceMonoMs = monoMs - LIMITS.liveTurns * turns * intervalMs;
+    const sinceMonoMs = monoMs - LIMITS.liveTurns * this.rotationMs;
     const isLive = ({ heardMonoMs }: Peer): boolean => {
       return heardMonoMs !== undefined && heardMonoMs >= sinceMonoMs;
     };

@@ -185,8 +185,10 @@ function hear(
   inquiry.hear(from, word);
   if (!inquiry.isOver) return;
   const { place } = inquiry;
-  const batch =
-    place === log.size ? inquiry.outcome(log.slot!, cluster.membership, log.keepers) : null;
+  const { members, removed, replaced } = cluster.membership;
+  // A replaced voter can no more testify than a removed one.
+  const known = { members, removed: new Set([...removed, ...replaced.keys()]) };
+  const batch = place === log.size ? inquiry.outcome(log.slot!, known, log.keepers) : null;
   if (batch) {
     advance(tx, log, { kind: 'learned', place, batch });
     tx.mark('a node learned what stands in the log');

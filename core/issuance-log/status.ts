@@ -93,6 +93,8 @@ function voterOf(
     }
   } else if (membership === undefined) reason = LOST;
   else if (membership.removed.has(node)) reason = 'it was removed from the cluster';
+  else if (membership.replaced.has(node))
+    reason = `it was replaced; if it is permanently gone, run: akamu node remove ${node}`;
   else if (!isKnown) reason = 'it has not been contacted yet';
   else if (log.strangers.has(node)) reason = 'it has conflicting log entries';
   else if (rounds?.isReachable(node) !== true) reason = 'it is unreachable';

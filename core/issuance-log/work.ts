@@ -44,7 +44,10 @@ export function work(tx: Transaction, logReplica: LogReplica, isReady: boolean):
   return true;
 }
 
-/** Whether there are two voters and the other one was removed from the cluster. */
+/**
+ * Whether there are two voters and the other one was removed from the cluster. A replacement is not
+ * enough: no majority backs this step, so if each voter replaced the other, the log would fork.
+ */
 function isLeftAlone({ log, node, cluster }: LogReplica): boolean {
   const { voters } = log.slot!.votes;
   const [other, ...more] = voters.filter((voter) => voter !== node);

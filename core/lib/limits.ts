@@ -70,6 +70,8 @@ export const LIMITS = {
   backOffIntervals: 20,
   /** A peer counts as live for this many of its turns after it was last heard from. */
   liveTurns: 4,
+  /** A member whose URL has passed to a new node is replaced after this many silent turns. */
+  silentTurns: 2,
 
   /** Origins in one delta. Most past incarnations have few records left. */
   deltaOrigins: 1024,

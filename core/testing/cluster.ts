@@ -31,6 +31,9 @@ export class Cluster {
   #apart: readonly string[] = [];
   /** Calls that go nowhere, and of which the caller hears nothing: as behind a filter that drops packets. */
   drops: (from: string, to: string, message: Message) => boolean = () => false;
+  /** Which node a caller reaches at a URL, if not the one that the URL names. */
+  readonly routes: Map<string, (from: string) => string> = new Map();
+  readonly #urls = new Map<string, string>();
   /** Messages delivered so far. */
   messages = 0;
 
@@ -60,6 +63,16 @@ export class Cluster {
     this.rigs.set(node, this.#open(node, { ...this.#options, ...from }));
   }
 
+  /** Starts a new node that advertises `url`, and lists the first nodes at other URLs as peers. */
+  add(node: string, url: string): void {
+    this.#urls.set(node, url);
+    this.restart(node, {});
+  }
+
+  #descriptorOf(node: string): NodeDescriptor {
+    return { ...descriptorOf(node), url: this.#urls.get(node) ?? urlOf(node) };
+  }
+
   /** Before they have met, new nodes do not serve. */
   #meet(): void {
     const all = [...this.rigs.values()];
@@ -67,9 +80,9 @@ export class Cluster {
   }
 
   #open(node: string, options: RigOptions): Rig {
-    const peers = this.#names.filter((name) => name !== node).map(urlOf);
     const digestKey = [1, 2, 3, 4] as const;
-    const self = descriptorOf(node);
+    const self = this.#descriptorOf(node);
+    const peers = this.#names.map(urlOf).filter((url) => url !== self.url);
     const gossip = { self, peers, intervalMs: 1000, fanOut: 0, page: this.#page, digestKey };
     const rig = new Rig({ ...options, node, gossip });
     rig.settle = (isAnswered) => this.#settle(isAnswered);
@@ -148,9 +161,12 @@ export class Cluster {
     this.messages++;
     if (message.kind === 'reply') this.#tell(from, message);
     else {
-      const to = message.url.slice(URL_PREFIX.length);
+      const route = this.routes.get(message.url);
+      const to = route?.(from) ?? message.url.slice(URL_PREFIX.length);
+      // Only the peer that a message is sealed to can open it.
+      const isMisrouted = route !== undefined && 'peer' in message && message.peer !== to;
       if (this.drops(from, to, message)) return;
-      if (this.#reaches(from, to)) this.#call(from, to, message);
+      if (this.#reaches(from, to) && !isMisrouted) this.#call(from, to, message);
       else this.rig(from).submit(failureOf(message));
     }
   }
@@ -158,9 +174,9 @@ export class Cluster {
   #call(from: string, to: string, message: Message): void {
     const called = this.rig(to);
     if (message.kind === 'send-handshake') {
-      called.submit({ kind: 'handshake', url: null, descriptor: descriptorOf(from) });
+      called.submit({ kind: 'handshake', url: null, descriptor: this.#descriptorOf(from) });
       const { url } = message;
-      this.rig(from).submit({ kind: 'handshake', url, descriptor: descriptorOf(to) });
+      this.rig(from).submit({ kind: 'handshake', url, descriptor: this.#descriptorOf(to) });
       return;
     }
     if (message.kind === 'relay') {

@@ -23,6 +23,8 @@ export interface ClusterStatus {
   /** Why this node does not sync with a peer, by URL. Older servers omit it. */
   readonly reasons?: { readonly [url: string]: string };
   readonly removed: readonly string[];
+  /** The successor of each node that was rebuilt, by its old ID. Older servers omit it. */
+  readonly replaced?: { readonly [node: string]: string };
   readonly leases: number;
   readonly redemptions: number;
 }
@@ -106,6 +108,9 @@ export function statusPage(status: ClusterStatus, paint: Paint): string {
       ['in progress', `${leases} leases, ${redemptions} requests waiting for a peer`],
       ...status.strangers.map((stranger) => ['never reached', withReason(stranger)] as const),
       ...others.map((member) => ['unreachable', withReason(member)] as const),
+      ...Object.entries(status.replaced ?? {}).map(
+        ([id, by]) => ['replaced', `${id} by ${by}`] as const,
+      ),
       ...status.removed.map((id) => ['removed', id] as const),
     ],
     0,

@@ -7,6 +7,7 @@ import { type Config, loadConfig, renderErrors } from '../../io/config/index.ts'
 import { readTextFile } from '../../io/files/operator-file.ts';
 import { readDescriptor } from '../../io/identity/descriptor.ts';
 import { NODE_ID } from '../../io/identity/node-id.ts';
+import { printable } from '../../io/printable.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
 import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { show, withConfig } from './server-command.ts';
@@ -40,8 +41,15 @@ export function removeNode(values: OptionValues, context: Context): Promise<Exit
       throw new AdminFailure('invalid node ID; list the nodes with: akamu cluster status');
     }
     const force = values.has('force');
-    await askAdmin(config, 'POST', '/admin/gossip/remove', { node, force });
+    const removal = await askAdmin(config, 'POST', '/admin/gossip/remove', { node, force });
+    const { successor } = removal as { readonly successor?: string };
     context.tell(`${node} was removed permanently; all nodes will reject it\n`);
+    if (successor !== undefined) {
+      context.tell(
+        `node ${printable(successor)} now uses its URL, so there is nothing more to do\n`,
+      );
+      return;
+    }
     context.tell(
       'next: delete its URL from [gossip] peers on the other nodes, run akamu reload\n  on ' +
         'them, and delete the CA key from the removed host\n',

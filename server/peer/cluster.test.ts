@@ -27,7 +27,7 @@ test('a peer that is not there is skipped, and found once it is', async () => {
   });
 });
 
-test('new nodes serve when the last one has come, whatever names they have for each other', async () => {
+test('new nodes serve after their first contact, whatever names they have for each other', async () => {
   await withMembers(async (start) => {
     const ports = await freeStablePorts(3);
     const launch = (at: number): Promise<Member> => {
@@ -39,8 +39,7 @@ test('new nodes serve when the last one has come, whatever names they have for e
     const [a, b] = [await launch(0), await launch(1)];
     await a.logged(/first-contact merge complete/);
     await b.logged(/first-contact merge complete/);
-    for (const { engine } of [a, b])
-      assert.is(engine.fault, 'waiting for the first sync with the remaining peers');
+    for (const { engine } of [a, b]) assert.is(engine.fault, undefined, 'while the third is down');
     const c = await launch(2);
     for (const member of [a, b, c]) await member.ready();
   });

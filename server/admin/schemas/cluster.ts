@@ -10,6 +10,7 @@ import {
   nullable,
   number,
   object,
+  optional,
   type Schema,
   text,
   texts,
@@ -58,6 +59,10 @@ export const CLUSTER_STATUS: Schema = object(
     members: list(PEER, 'The other nodes.'),
     strangers: texts('Configured peer URLs that match no member and have not responded.'),
     removed: texts('IDs of removed nodes.'),
+    replaced: map(
+      text('ID of its successor.'),
+      'Nodes that were rebuilt under a new ID, by old ID.',
+    ),
     leases: integer('Number of leases that this node is tracking.'),
     redemptions: integer('Number of requests to other nodes that are in progress.'),
     reasons: map(text('Error message.'), 'The last connection error for each failing URL.'),
@@ -79,4 +84,5 @@ export const NODE_IDENTITY: Schema = object<NodeDescriptor>(
 export const MEMBERSHIP: Schema = object('Membership', "The node's new membership state.", {
   node: NODE,
   status: choice(['member', 'removed'], 'Membership state.'),
+  successor: optional(text("ID of the member that now uses the removed node's URL, if any.")),
 });
