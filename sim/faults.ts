@@ -17,6 +17,7 @@ import { Disk, type DiskImage, damaged } from './world/disk.ts';
 import type { Machine } from './world/machine.ts';
 import type { DiskExchange } from './world/observation.ts';
 import { reloaded } from './world/profiles.ts';
+import { Rebuilds } from './world/rebuilds.ts';
 import { withoutLimits } from './world/rules.ts';
 
 /** If a crash's boundary is not reached within this time, the crash happens between events. */
@@ -26,6 +27,7 @@ export class Faults {
   readonly #world: Simulation;
   readonly #ends = new Set<Timer>();
   readonly #backups = new Map<RestoreDecision, DiskImage>();
+  readonly #rebuilds = new Rebuilds();
 
   constructor(world: Simulation) {
     this.#world = world;
@@ -68,7 +70,7 @@ export class Faults {
 
   /** Models an operator who notices two nodes sharing keys and gives the clone its own id. */
   #endClone(machine: Machine): void {
-    const own = this.#world.nodeName(machine.index);
+    const own = machine.ownId;
     if (machine.id === own) return;
     machine.crash();
     machine.id = own;
@@ -184,6 +186,8 @@ export class Faults {
   #exchange(machine: Machine, disk: Disk, how: DiskExchange, ofUs: number, downUs: number): void {
     machine.crash();
     machine.replaceDisk(disk, how, ofUs);
+    if (this.#world.options.rebuilds === 1)
+      this.#rebuilds.exchanged(machine, how, ofUs, this.#world.nowUs);
     this.#world.startLater(machine.index, downUs);
   }
 

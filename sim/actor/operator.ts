@@ -148,10 +148,10 @@ class Operators implements Actor {
     const by = others[at % others.length];
     // The last node cannot be removed: no other node could run the command.
     if (by === undefined) return;
-    const { id } = world.nodes[removed]!;
+    const { id, ownId } = world.nodes[removed]!;
     // The node is gone, and every disk that recorded it has been lost.
     if (this.#isOut(removed) && others.every(({ disk }) => !disk.get('node', id))) return;
-    if (id !== world.nodeName(removed)) {
+    if (id !== (ownId ?? world.nodeName(removed))) {
       // It runs on a clone of another node's disk, so that node would be removed instead.
       this.#later(() => this.#remove(at, removed));
       return;

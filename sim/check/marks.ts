@@ -36,6 +36,8 @@ export const MARKS = {
   'a node was upgraded': 'it reads what an earlier release stored, next to peers that still run it',
   'a node joined': 'it has to learn everything before it serves',
   'a node was removed for good': 'the others go on without it',
+  'a rebuilt node replaced its former self': 'the old ID must not stay a member',
+  'a replaced node came back': 'it must become a member again',
   'a removed node came back': 'nobody may listen to it',
   'a message was refused: not a member': 'a stranger, or one whose introduction is still to come',
   'a message was refused: removed': 'a removed node goes on calling',

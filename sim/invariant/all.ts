@@ -47,6 +47,7 @@ import { rules } from './rules.ts';
 import { selfRepair } from './self-repair.ts';
 import { sessions } from './sessions.ts';
 import { storms } from './storms.ts';
+import { succession } from './succession.ts';
 import { timestamps } from './timestamps.ts';
 import { tombstones } from './tombstones.ts';
 import { vector } from './vector.ts';
@@ -104,4 +105,5 @@ export const CHECKERS: readonly CheckerFactory[] = [
   logVotes,
   barriers,
   expiryVotes,
+  succession,
 ];

@@ -22,6 +22,7 @@ import { ROLLOVER } from './rollover.ts';
 import { ROTATION } from './rotation.ts';
 import { RULES } from './rules.ts';
 import { STORAGE } from './storage.ts';
+import { SUCCESSION } from './succession.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   ...STORAGE,
@@ -31,6 +32,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...ISSUING,
   ...CLUSTER,
   ...MEMBERS,
+  ...SUCCESSION,
   ...GUARDS,
   ...LOG,
   ...RULES,

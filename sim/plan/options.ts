@@ -320,6 +320,12 @@ export const OPTIONS = {
     swarm: [0, 0, 0, 2],
     about: 'Restarts with an empty disk, per node.',
   },
+  rebuilds: {
+    default: 0,
+    min: 0,
+    max: 1,
+    about: 'Give a node with an empty disk a new ID, so that it replaces its former self.',
+  },
   damagesPerHour: {
     default: 0,
     min: 0,

@@ -45,6 +45,8 @@ export class Machine implements NodeView, Platform {
   readonly clock: NodeClock;
   /** The node ID that its process runs under. */
   id: string;
+  /** The ID that it has unless it is a clone. */
+  ownId: string;
   policy: Policy;
   disk: Disk;
   readonly voteFile: VoteFile = new VoteFile();
@@ -81,6 +83,7 @@ export class Machine implements NodeView, Platform {
     this.clock = clock;
     this.policy = policy;
     this.id = env.nodeName(index);
+    this.ownId = this.id;
   }
 
   get isUp(): boolean {

@@ -67,9 +67,14 @@ export class Peers {
     const isShort = call.kind === 'relay' || call.kind === 'poll';
     const to = this.#env.nodeIndex(call.url.slice(URL_PREFIX.length));
     const ours = call.kind === 'send-handshake' ? this.#admission.hello(call.url) : undefined;
+    // A rebuilt node cannot open what is sealed to its former self, so that call times out.
+    const isSealedToOther =
+      this.#env.options.rebuilds === 1 && 'peer' in call && call.peer !== this.#env.idOf(to);
     this.#calls.open(
       isShort ? SHORT_TIMEOUT_MS : this.#env.options.exchangeTimeoutMs,
-      (exchange) => this.#send(to, this.#contentOf(call, exchange, to, ours)),
+      (exchange) => {
+        if (!isSealedToOther) this.#send(to, this.#contentOf(call, exchange, to, ours));
+      },
       (outcome) => {
         if (typeof outcome === 'string') done(LOST);
         else if (!('descriptor' in outcome)) done(outcome);

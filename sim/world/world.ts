@@ -23,6 +23,8 @@ export interface NodeView {
   readonly index: number;
   /** The node id it runs under. */
   readonly id: string;
+  /** The ID that it has unless it is a clone. */
+  readonly ownId?: string;
   /** A process is running (it may be paused). */
   readonly isUp: boolean;
   readonly isPaused: boolean;

@@ -1,0 +1,38 @@
+// Checks that, once faults have ended, the members on every disk are exactly the nodes that run.
+// Detects: a rebuilt node whose former self stays a member; a running node that stays replaced.
+// Misses: runs without `rebuilds`, in which an emptied node keeps its ID.
+// Allows: a former node at the URL of a removed one, where no successor answers.
+
+import { descriptorIn } from '../../core/gossip/descriptor.ts';
+import { replacedBy } from '../../core/gossip/replacement.ts';
+import type { Checker } from '../check/checker.ts';
+import type { NodeView, WorldView } from '../world/world.ts';
+
+export function succession(): Checker {
+  return {
+    name: 'succession',
+    watches: [],
+    believesPeers: true,
+    observe: () => undefined,
+    unsettled: (world) => {
+      if (world.options.rebuilds === 0) return undefined;
+      return world.cluster.map((node) => faultOf(node, world)).find((fault) => fault !== undefined);
+    },
+  };
+}
+
+function faultOf({ index, disk }: NodeView, { cluster }: WorldView): string | undefined {
+  for (const record of disk.records()) {
+    if (record.kind !== 'node' || record.fields['status'] === 'removed') continue;
+    const { id } = record;
+    const isRunning = cluster.some((node) => node.id === id);
+    if (replacedBy(record) !== undefined) {
+      if (isRunning) return `n${index} counts ${id} as replaced, although it is running`;
+      continue;
+    }
+    const there = cluster.find((node) => descriptorIn(record)?.url === `http://n${node.index}`);
+    if (isRunning || there === undefined) continue;
+    return `n${index} counts ${id} as a member, although ${there.id} runs at its URL`;
+  }
+  return undefined;
+}

@@ -1,0 +1,38 @@
+// Mutants of how a rebuilt node replaces its former self. The rules in mutant.ts apply.
+
+import { Gossip } from '../../core/gossip/gossip.ts';
+import { Succession } from '../../core/gossip/succession.ts';
+import { AS_IT_IS, type Mutant, patch } from './mutant.ts';
+
+const REBUILDS = { nodes: 3, clients: 2, rebuilds: 1, emptiesPerHour: 120, faultSecs: 1 };
+
+export const SUCCESSION: readonly Mutant[] = [
+  {
+    name: 'the former self of a rebuilt node stays a member',
+    what: 'a member whose URL has passed to a new node is never recorded as replaced',
+    catchers: ['liveness: succession'],
+    seeds: 4,
+    options: { ...REBUILDS, livenessSecs: 200 },
+    build: AS_IT_IS,
+    patches: [patch(Succession, 'overdue', () => () => [])],
+  },
+  {
+    name: 'a replaced node cannot come back',
+    what: 'neither a handshake nor a sync undoes a replacement',
+    catchers: ['liveness: succession', 'liveness: convergence', 'liveness: clients'],
+    seeds: 12,
+    options: { ...REBUILDS, restoresPerHour: 120, livenessSecs: 200 },
+    build: AS_IT_IS,
+    patches: [
+      patch(Gossip, 'step', (real) => {
+        return function (this: Gossip, ...given: Parameters<Gossip['step']>) {
+          const effects = real.apply(this, given);
+          const isReturn = effects.some((effect) => {
+            return effect.kind === 'event' && effect.event.kind === 'node-reinstated';
+          });
+          return isReturn ? effects.filter(({ kind }) => kind !== 'write') : effects;
+        } as Gossip['step'];
+      }),
+    ],
+  },
+];

@@ -1,0 +1,21 @@
+// The node IDs of a machine in runs with `rebuilds`. As on a real host, the keys are in the database:
+// an empty disk makes a new node at the same URL, and a backup brings back the node of its time.
+
+import type { Machine } from './machine.ts';
+import type { DiskExchange } from './observation.ts';
+
+export class Rebuilds {
+  /** By machine: each ID that it was given, and when. */
+  readonly #ids = new Map<number, { readonly id: string; readonly sinceUs: number }[]>();
+
+  /** Gives a machine the ID of its new disk, which shows the state at `ofUs`. */
+  exchanged(machine: Machine, how: DiskExchange, ofUs: number, nowUs: number): void {
+    if (how !== 'emptied' && how !== 'restored') return;
+    const ids = this.#ids.get(machine.index) ?? [{ id: machine.ownId, sinceUs: -1 }];
+    const fresh = `${ids[0]!.id}r${ids.length}`;
+    const id = how === 'emptied' ? fresh : ids.findLast(({ sinceUs }) => sinceUs < ofUs)!.id;
+    this.#ids.set(machine.index, [...ids, { id, sinceUs: nowUs }]);
+    machine.ownId = id;
+    machine.id = id;
+  }
+}
