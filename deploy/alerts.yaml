@@ -10,6 +10,14 @@ groups:
         annotations:
           summary: 'Akamu node {{ $labels.instance }} is down'
           description: 'Prometheus cannot scrape the node. Check that it is running, and read its log.'
+      - alert: AkamuNotReady
+        expr: 'akamu_ready == 0'
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Akamu node {{ $labels.instance }} is running but cannot serve clients'
+          description: 'Run `akamu ready` on the node to see why.'
       - alert: AkamuCaEnds
         expr: 'akamu_ca_expiry_timestamp_seconds - time() < 30 * 86400'
         for: 1h
@@ -27,7 +35,7 @@ groups:
           summary: '{{ $labels.instance }} is returning server errors to ACME clients'
           description: 'Run `akamu ready` on the node, and read its log.'
       - alert: AkamuValidationsFail
-        expr: 'sum without (type, outcome) (rate(akamu_validations_total{outcome="invalid"}[1h])) > sum without (type, outcome) (rate(akamu_validations_total{outcome="valid"}[1h]))'
+        expr: 'sum without (type, outcome) (rate(akamu_validations_total{outcome="invalid"}[1h])) > sum without (type, outcome) (rate(akamu_validations_total{outcome!="retry"}[1h])) / 2'
         for: 1h
         labels:
           severity: warning
@@ -35,12 +43,12 @@ groups:
           summary: 'Most challenge validations on {{ $labels.instance }} are failing'
           description: 'Run `akamu stats` to see why. The usual causes are DNS and firewalls.'
       - alert: AkamuDiskFills
-        expr: 'predict_linear(akamu_store_free_bytes[6h], 3 * 86400) < 0 and akamu_store_free_bytes > 0'
+        expr: 'predict_linear(akamu_store_free_bytes[6h], 3 * 86400) < 0 and max_over_time(akamu_store_free_bytes[6h]) > 0'
         for: 1h
         labels:
           severity: warning
         annotations:
-          summary: 'The database disk on {{ $labels.instance }} is predicted to fill up within three days'
+          summary: 'The database disk on {{ $labels.instance }} is full, or will be within three days'
           description: 'Free up space or enlarge the disk. A node with a full disk stops serving.'
       - alert: AkamuSlowDatabase
         expr: 'histogram_quantile(0.99, rate(akamu_store_commit_seconds_bucket[10m])) > 1'

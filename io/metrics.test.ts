@@ -111,4 +111,18 @@ test('the longest delay of the event loop is seen once', async () => {
   }
 });
 
+test('the series of former peers are deleted, and leave room for new ones', () => {
+  const metrics = createMetrics();
+  const name = 'akamu_gossip_peer_reachable';
+  for (let count = 0; count < 300; count++) {
+    metrics.set(name, 0, { peer: `peer${count % 200}` });
+    metrics.retain('peer', new Set([`peer${count % 200}`]));
+  }
+  metrics.increment('akamu_validations_total', { type: 'http-01', outcome: 'valid' });
+  metrics.set(name, 1, { peer: 'peer0' });
+  metrics.retain('peer', new Set(['peer0']));
+  assert.equal(samples(metrics.render(), `${name}{`), [`${name}{peer="peer0"} 1`]);
+  assert.is(samples(metrics.render(), 'akamu_validations_total{').length, 1);
+});
+
 test.run();

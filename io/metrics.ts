@@ -59,6 +59,11 @@ export const METRICS = {
       outcome: ['valid', 'invalid', 'retry'],
     },
   },
+  akamu_ready: {
+    type: 'gauge',
+    help: '1 if the node can serve clients (/readyz returns 200), otherwise 0.',
+    labels: {},
+  },
   akamu_store_reads_total: {
     type: 'counter',
     help: 'Database read queries.',
@@ -235,6 +240,8 @@ export interface Metrics {
     value: number,
     ...rest: LabelArguments<N>
   ) => void;
+  /** Deletes every series that has this label with a value that is not in `values`. */
+  readonly retain: (label: 'peer', values: Pick<ReadonlySet<string>, 'has'>) => void;
   /** The exposition. It starts a new interval for the longest event loop delay. */
   readonly render: () => string;
 }
@@ -243,6 +250,8 @@ export const METRICS_CONTENT_TYPE: string = 'text/plain; version=0.0.4; charset=
 
 interface Series {
   readonly labels: string;
+  /** The label values, before escaping. */
+  readonly values: Readonly<Record<string, string>>;
   value: number;
   /** For a histogram: the number of observations in each bucket, not cumulative. */
   readonly buckets: number[];
@@ -260,6 +269,7 @@ export function createMetrics(sample: () => ProcessSample = processSampler()): M
       registry.series(name, rest[0]).value = value;
     },
     observe: (name, value, ...rest) => observe(registry.series(name, rest[0]), value),
+    retain: (label, values) => registry.retain(label, values),
     render: () => {
       for (const [name, value] of Object.entries(sample())) {
         registry.series(name as MetricName, undefined).value = value;
@@ -298,18 +308,38 @@ class Registry {
 
   #find(name: MetricName, labels: Labels): Series {
     const parts: string[] = [];
+    const bounded: Record<string, string> = {};
     for (const [label, values] of Object.entries<LabelValues>(METRICS[name].labels)) {
       const value = this.#bounded(`${name} ${label}`, values, labels?.[label] ?? OTHER);
+      bounded[label] = value;
       parts.push(`${label}="${escapeLabel(value)}"`);
     }
     const key = parts.join(',');
     const all = this.#series.get(name) ?? new Map<string, Series>();
     let found = all.get(key);
     if (found === undefined) {
-      found = { labels: key, value: 0, buckets: BUCKETS_SECONDS.map(() => 0), count: 0 };
+      found = {
+        labels: key,
+        values: bounded,
+        value: 0,
+        buckets: BUCKETS_SECONDS.map(() => 0),
+        count: 0,
+      };
       all.set(key, found);
     }
     return found;
+  }
+
+  retain(label: string, values: Pick<ReadonlySet<string>, 'has'>): void {
+    for (const [name, all] of this.#series) {
+      for (const [key, series] of all) {
+        const value = series.values[label];
+        if (value === undefined || values.has(value)) continue;
+        all.delete(key);
+        this.#seen.get(`${name} ${label}`)?.delete(value);
+        this.#known.clear();
+      }
+    }
   }
 
   render(): string {

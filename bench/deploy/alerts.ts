@@ -23,6 +23,14 @@ export const ALERTS: readonly Alert[] = [
     fix: 'Prometheus cannot scrape the node. Check that it is running, and read its log.',
   },
   {
+    alert: 'AkamuNotReady',
+    expr: 'akamu_ready == 0',
+    for: '5m',
+    severity: 'critical',
+    summary: 'Akamu node {{ $labels.instance }} is running but cannot serve clients',
+    fix: 'Run `akamu ready` on the node to see why.',
+  },
+  {
     alert: 'AkamuCaEnds',
     expr: 'akamu_ca_expiry_timestamp_seconds - time() < 30 * 86400',
     for: '1h',
@@ -41,9 +49,10 @@ export const ALERTS: readonly Alert[] = [
   },
   {
     alert: 'AkamuValidationsFail',
+    // A node that has never had a successful validation has no series with outcome="valid".
     expr:
       'sum without (type, outcome) (rate(akamu_validations_total{outcome="invalid"}[1h])) > ' +
-      'sum without (type, outcome) (rate(akamu_validations_total{outcome="valid"}[1h]))',
+      'sum without (type, outcome) (rate(akamu_validations_total{outcome!="retry"}[1h])) / 2',
     for: '1h',
     severity: 'warning',
     summary: 'Most challenge validations on {{ $labels.instance }} are failing',
@@ -51,11 +60,13 @@ export const ALERTS: readonly Alert[] = [
   },
   {
     alert: 'AkamuDiskFills',
-    expr: 'predict_linear(akamu_store_free_bytes[6h], 3 * 86400) < 0 and akamu_store_free_bytes > 0',
+    // The gauge is always 0 on a node that uses a database server.
+    expr:
+      'predict_linear(akamu_store_free_bytes[6h], 3 * 86400) < 0 and ' +
+      'max_over_time(akamu_store_free_bytes[6h]) > 0',
     for: '1h',
     severity: 'warning',
-    summary:
-      'The database disk on {{ $labels.instance }} is predicted to fill up within three days',
+    summary: 'The database disk on {{ $labels.instance }} is full, or will be within three days',
     fix: 'Free up space or enlarge the disk. A node with a full disk stops serving.',
   },
   {

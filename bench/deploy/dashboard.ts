@@ -24,6 +24,7 @@ const PANEL_TITLES: { readonly [name in MetricName]: string } = {
   akamu_certificates_revoked_total: 'Certificates revoked',
   akamu_operator_commands_total: 'Admin commands',
   akamu_validations_total: 'Challenge validations',
+  akamu_ready: 'Readiness',
   akamu_store_reads_total: 'Database reads',
   akamu_store_commits_total: 'Database commits',
   akamu_store_records_written_total: 'Records written',

@@ -1,10 +1,14 @@
 // Tests of deploy/: what is written there is up to date and speaks of metrics that exist, and what nodes
 // are configured with is right.
 
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { skip } from '../../core/testing/skip.ts';
 import { readConfig } from '../../io/config/index.ts';
+import { ownUrl } from '../../io/config/peer-address.ts';
 import { METRICS } from '../../io/metrics.ts';
 import { ALERTS } from './alerts.ts';
 import { DEPLOYED } from './files.ts';
@@ -50,12 +54,28 @@ test('alerts and panels ask for metrics and labels that exist, and every metric 
     );
 });
 
+const RULES = 'the alert rules fire and clear as deploy/alerts.test.yaml expects';
+if (spawnSync('promtool', ['--version']).status !== 0) {
+  skip(test, RULES, 'promtool is not installed; Debian has it in the package prometheus');
+} else {
+  test(RULES, () => {
+    const file = fileURLToPath(new URL('../../../deploy/alerts.test.yaml', import.meta.url));
+    const run = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
+    assert.is(run.status, 0, run.stdout + run.stderr);
+  });
+}
+
 test('the configurations for containers are right', () => {
   const [, embedded = ''] = /akamu\.toml: \|\n((?: {4}.*\n)+)/.exec(read('kubernetes.yaml')) ?? [];
   for (const text of [read('akamu.toml'), embedded.replace(/^ {4}/gm, '')]) {
     const result = readConfig(text, 'akamu.toml');
     assert.ok(result.ok, JSON.stringify(result));
-    assert.is(result.config.gossip?.peers.length, 3);
+    const { config } = result;
+    const hosts = text.includes('akamu-0')
+      ? ['akamu-0', 'akamu-1', 'akamu-2']
+      : ['node1', 'node2', 'node3'];
+    const advertised = hosts.map((host) => ownUrl(config, host));
+    assert.equal(advertised, config.gossip?.peers, 'each advertises the name that the others use');
   }
 });
 

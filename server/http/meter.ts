@@ -50,7 +50,11 @@ export function exposition(metrics: Metrics, engine: Engine): () => string {
     if (channelStats !== undefined) sealed = countSealed(metrics, sealed, channelStats);
     const isLogStill = (engine.logFault ?? gauges?.logStopped) !== undefined;
     metrics.set('akamu_log_stands_still', isLogStill ? 1 : 0);
+    metrics.set('akamu_ready', engine.fault === undefined ? 1 : 0);
     if (gauges !== undefined) {
+      // A series for a node that was removed or replaced would keep its alerts firing.
+      metrics.retain('peer', gauges.lags);
+      metrics.set('akamu_gossip_members', gauges.lags.size);
       metrics.set('akamu_core_cache_records', gauges.cached);
       metrics.set('akamu_core_parked_inputs', gauges.parked);
       metrics.set('akamu_gossip_leases', gauges.leases);

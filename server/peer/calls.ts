@@ -221,7 +221,6 @@ export class Calls implements PeerPort {
     this.#met.clear();
     for (const node of removed) this.#fastTimes.delete(node);
     for (const peer of this.#asks.keys()) if (!ids.has(peer)) this.#asks.delete(peer);
-    this.#metrics.set('akamu_gossip_members', members.length - farewells.length);
   };
 
   close(): void {

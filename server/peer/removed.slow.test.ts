@@ -42,6 +42,7 @@ test('a node that was away when it was removed is told when it is back, and serv
       () => /\nakamu_gossip_members 1\n/.test(b.metrics()),
       () => b.lines.join('\n'),
     );
+    assert.not.match(a.metrics(), `peer="${node}"`, 'its alerts clear');
     const back = await start('c', { port, gossip: { ...gossip, peers: [b.url] } });
     assert.is(back.node, node);
     await servesNoMore(back);
