@@ -4,6 +4,7 @@
 import { hostname } from 'node:os';
 import { issuingOf } from '../core/ca/rollover.ts';
 import type { Policy } from '../core/contract/policy.ts';
+import { callsPeers } from '../io/config/derived.ts';
 import type { Config, LoadResult } from '../io/config/index.ts';
 import { sharedSettings } from '../io/config/shared.ts';
 import { createPrimitives } from '../io/crypto/primitives.ts';
@@ -179,7 +180,7 @@ export class ServerNode {
   #clusterOptions(): ClusterOptions | undefined {
     const { config, log, metrics, defaultCa: authority } = this;
     const { gossip } = config;
-    if (gossip === undefined || gossip.peers.length === 0) {
+    if (!callsPeers(gossip)) {
       log.info('gossip', 'no peers configured — loop disabled');
     }
     if (gossip === undefined) return undefined;

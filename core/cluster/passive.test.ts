@@ -1,4 +1,4 @@
-// What a node does for which no peers are configured.
+// What a node does for which no peers are configured, with and without discovery.
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -71,6 +71,59 @@ test('once peers are configured it calls them, and once they are not it stops', 
   node.submit({ kind: 'configure', policy, peers: [] });
   node.advance(20_000);
   assert.equal(sent(node), []);
+});
+
+function discovering(
+  peers: readonly string[],
+  stored: Partial<Pick<Rig, 'database' | 'facts'>> = {},
+): Rig {
+  const page = { records: 50, bytes: 100_000 };
+  const gossip = { self: descriptorOf('a'), peers, intervalMs: 1000, fanOut: 0, page };
+  return new Rig({
+    node: 'a',
+    ...stored,
+    gossip: { ...gossip, discovery: true, digestKey: [1, 2, 3, 4] },
+  });
+}
+
+/** The URLs that the node calls within some rounds. */
+function called(node: Rig): readonly string[] {
+  node.outbox.length = 0;
+  node.advance(60_000);
+  return [
+    ...new Set(node.outbox.flatMap((effect) => ('url' in effect ? [effect.url] : []))),
+  ].sort();
+}
+
+test('with discovery, the first node serves alone, and calls a node once it has joined', () => {
+  const node = discovering([]);
+  assert.equal(called(node), []);
+  assert.ok(node.node.ready);
+  node.submit({ kind: 'handshake', url: null, descriptor: descriptorOf('b') });
+  node.advance(2000);
+  assert.ok(sent(node).includes('send-sync'));
+  const { database, facts } = node;
+  assert.equal(called(discovering([], { database, facts })), [urlOf('b')], 'also after a restart');
+});
+
+test('with discovery, a reload keeps the nodes that have joined', () => {
+  const before = discovering([]);
+  before.submit({ kind: 'handshake', url: null, descriptor: descriptorOf('b') });
+  const node = discovering([], { database: before.database, facts: before.facts });
+  node.submit({ kind: 'configure', policy: node.policy, peers: [urlOf('c')] });
+  assert.equal(called(node), [urlOf('b'), urlOf('c')]);
+});
+
+test('with discovery, a configured URL is dropped with its node, until another runs there', () => {
+  const node = discovering([urlOf('b')]);
+  node.submit({ kind: 'handshake', url: urlOf('b'), descriptor: descriptorOf('b') });
+  node.administer({ kind: 'remove', node: 'b' });
+  const stored = { database: node.database, facts: node.facts };
+  const restarted = discovering([urlOf('b')], stored);
+  assert.equal(called(restarted), []);
+  const descriptor = { ...descriptorOf('c'), url: urlOf('b') };
+  restarted.submit({ kind: 'handshake', url: null, descriptor });
+  assert.equal(called(discovering([], stored)), [urlOf('b')]);
 });
 
 test.run();

@@ -16,6 +16,7 @@ import {
   sameDescriptor,
   sameKeys,
 } from './descriptor.ts';
+import { Discovery } from './discovery.ts';
 import { RemovalNotices } from './removal-notices.ts';
 import { replacedBy } from './replacement.ts';
 import { Rounds } from './rounds.ts';
@@ -25,6 +26,8 @@ export interface MembershipOptions {
   readonly self: NodeDescriptor;
   /** The configured peer URLs. */
   readonly peers: readonly string[];
+  /** Treat the URL of every member as configured. */
+  readonly discovery?: boolean;
   readonly intervalMs: number;
   /** Whether a descriptor's ID matches its certificate. Absent if the host checks that. */
   readonly isGenuine?: (descriptor: NodeDescriptor) => boolean;
@@ -75,6 +78,7 @@ export class Membership {
   readonly handshakes: Rounds;
   readonly removalNotices: RemovalNotices = new RemovalNotices();
   readonly #isGenuine: (descriptor: NodeDescriptor) => boolean;
+  readonly #discovery: Discovery | undefined;
   #contacts: Map<string, Contact>;
   readonly #members = new Map<string, NodeDescriptor>();
   /** Node IDs by the issuer bytes in their nonces, in hexadecimal. */
@@ -96,6 +100,7 @@ export class Membership {
     this.#isGenuine = options.isGenuine ?? (() => true);
     this.#contacts = new Map(options.peers.map((url) => [url, UNIDENTIFIED]));
     const { peers, intervalMs } = options;
+    this.#discovery = options.discovery ? new Discovery(peers) : undefined;
     this.handshakes = new Rounds({ peers, intervalMs, fanOut: 0 }, seed);
   }
 
@@ -195,6 +200,8 @@ export class Membership {
     }
     if (fields['status'] === 'removed') this.#observeRemoved(id);
     else if (id !== this.self.node) this.#observeMember(id, descriptor, replacedBy(record));
+    this.#discovery?.observe(record);
+    this.#discover();
   }
 
   /** Notes that all `node` records have been observed. */
@@ -261,8 +268,9 @@ export class Membership {
 
   /** Replaces the configured URLs. */
   configure(urls: readonly string[]): void {
-    this.#contacts = new Map(urls.map((url) => [url, this.#contacts.get(url) ?? UNIDENTIFIED]));
-    this.#planHandshakes();
+    if (this.#discovery === undefined) this.#setUrls(urls);
+    this.#discovery?.configure(urls);
+    this.#discover();
   }
 
   /** Returns true once after a peer has written different keys into this node's own record. */
@@ -388,6 +396,15 @@ export class Membership {
       if ((contact.node ?? contact.formerly) === node) return url;
     }
     return undefined;
+  }
+
+  #discover(): void {
+    if (this.#discovery) this.#setUrls(this.#discovery.urls(this.#self, this.#members.values()));
+  }
+
+  #setUrls(urls: readonly string[]): void {
+    this.#contacts = new Map(urls.map((url) => [url, this.#contacts.get(url) ?? UNIDENTIFIED]));
+    this.#planHandshakes();
   }
 
   #setContact(url: string, contact: Contact): void {

@@ -35,6 +35,11 @@ export function completeConfig(draft: Draft): Config {
   };
 }
 
+/** Whether the node starts gossip rounds, as opposed to only answering other nodes. */
+export function callsPeers(gossip: GossipConfig | undefined): boolean {
+  return gossip !== undefined && (gossip.discovery || gossip.peers.length > 0);
+}
+
 function completeCa(ca: CaDraft, draft: Draft): CaConfig {
   return {
     ...ca,

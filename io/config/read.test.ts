@@ -206,6 +206,7 @@ test('the cluster page: [gossip] has its defaults', () => {
     '[admin]\nlisten_addr = "0.0.0.0:8081"\n[gossip]\npeers = [\n"http://node2.acme.internal:8081",\n"http://node3.acme.internal:8081",\n]\n';
   assert.equal(configOf(text).gossip, {
     peers: ['http://node2.acme.internal:8081', 'http://node3.acme.internal:8081'],
+    discovery: false,
     intervalSecs: 15,
     tombstoneTtlSecs: 604800,
     ownershipTtlSecs: 150,

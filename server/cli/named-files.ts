@@ -4,6 +4,7 @@
 
 import { existsSync } from 'node:fs';
 import { ATTESTATION_FORMATS } from '../../core/contract/attestation.ts';
+import { callsPeers } from '../../io/config/derived.ts';
 import type { CaConfig, ConfigError, LoadedConfig } from '../../io/config/index.ts';
 import type { Path } from '../../io/config/locate.ts';
 import { logKeyFile } from '../../io/config/log-settings.ts';
@@ -129,7 +130,7 @@ function logChecks({ config }: LoadedConfig): Check[] {
   ];
   const run = (): readonly Doubt[] => {
     const isFirst = ca.every(({ keyFile }) => !existsSync(keyFile));
-    const isAlone = (gossip?.peers.length ?? 0) === 0;
+    const isAlone = !callsPeers(gossip);
     if (readLogKey(file) !== undefined || isFirst || isAlone) return [];
     const fix = 'copy it from another node, or create it on a running node with: akamu log create';
     return [{ message: `the issuance log key is missing: ${file}`, fix }];

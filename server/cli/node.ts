@@ -50,10 +50,10 @@ export function removeNode(values: OptionValues, context: Context): Promise<Exit
       );
       return;
     }
-    context.tell(
-      'next: delete its URL from [gossip] peers on the other nodes, run akamu reload\n  on ' +
-        'them, and delete the CA key from the removed host\n',
-    );
+    const peers = config.gossip?.discovery
+      ? ''
+      : 'delete its URL from [gossip] peers on the other nodes, run akamu reload\n  on them, and ';
+    context.tell(`next: ${peers}delete the CA key from the removed host\n`);
   });
 }
 

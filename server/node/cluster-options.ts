@@ -47,6 +47,7 @@ export function gossipOptions(
   return {
     self,
     peers: config.peers,
+    discovery: config.discovery,
     isGenuine: (descriptor) => !('fault' in readDescriptor(descriptor)),
     intervalMs: config.intervalSecs * 1000,
     fanOut: config.fanOut,

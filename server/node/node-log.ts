@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { dirname } from 'node:path';
 import { LOG_CA, type LogPolicy } from '../../core/contract/log.ts';
+import { callsPeers } from '../../io/config/derived.ts';
 import type { Config } from '../../io/config/index.ts';
 import { logKeyFile, trustAnchorIdOf } from '../../io/config/log-settings.ts';
 import type { LogKey as SigningKey } from '../../io/driver/driver.ts';
@@ -32,7 +33,7 @@ function keyOf(config: Config): ReturnType<typeof readLogKey> {
 /** Throws an OperatorError when the log cannot be opened; called before anything listens. */
 export function requireLogKey(config: Config, authorities: Authorities): void {
   if (!config.mtc.enabled || keyOf(config) !== undefined) return;
-  const isAlone = (config.gossip?.peers.length ?? 0) === 0;
+  const isAlone = !callsPeers(config.gossip);
   // The first node of a cluster creates the keys that the others copy.
   const isFirst = [...authorities.values()].every(({ made }) => made !== undefined);
   if (isAlone || isFirst) return;

@@ -69,6 +69,7 @@ const GOSSIP: GossipConfig = {
   intervalSecs: 0.2,
   tombstoneTtlSecs: 3600,
   ownershipTtlSecs: 5,
+  discovery: false,
   fanOut: 0,
   clockSkewToleranceSecs: 30,
   gossipEnvelopeMaxAgeSecs: 300,

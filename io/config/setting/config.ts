@@ -148,6 +148,7 @@ export interface ClientAuthConfig {
 
 export interface GossipConfig {
   readonly peers: readonly string[];
+  readonly discovery: boolean;
   readonly listenAddr: string | undefined;
   readonly advertiseUrl: string | undefined;
   readonly intervalSecs: number;

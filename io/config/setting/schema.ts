@@ -57,6 +57,14 @@ const GOSSIP: Keys<GossipConfig> = {
     doc: 'URLs of all other nodes. Use their admin or gossip listener, not the ACME URL.',
     breaks: 'A node that no other node lists receives changes only from the peers it lists itself.',
   },
+  discovery: {
+    type: 'flag',
+    default: false,
+    doc:
+      'Add nodes that join to peers automatically, and drop those that are removed. The first ' +
+      'node can then have an empty list, and a new node needs only one URL.',
+    breaks: 'Every node must be reachable at the URL that it advertises.',
+  },
   listen_addr: {
     type: 'text',
     format: 'listen-address',
