@@ -83,6 +83,9 @@ const DOUBTFUL: readonly (readonly [text: string, warning: RegExp])[] = [
 const FINE: readonly string[] = [
   exampleConfig(),
   HOST,
+  // The load balancer of a cluster has its own ports.
+  'base_url = "https://ca.test"\nlisten_addr = "[::]:8443"\nca_listen_addr = "[::]:8080"\n' +
+    '[ca]\ncrl_url = "http://ca.test/ca/crl"\n[gossip]\n',
   'listen_addr = "127.0.0.1:0"\n',
   'listen_addr = "[::1]:8443"\n',
   `${PROXIED}[tls]\nenabled = false\n[ca]\ncrl_url = "http://ca.test/ca/crl"\n`,

@@ -61,7 +61,7 @@ function wayToServer(config: Config): readonly Violation[] {
     const fix = "use this server's hostname in base_url";
     return [{ paths: [['base_url'], ['listen_addr']], message, fix }];
   }
-  if (listener.port === 0 || listener.port === portOf(url)) return [];
+  if (listener.port === 0 || listener.port === portOf(url) || isBalanced(config)) return [];
   const message = `base_url uses port ${portOf(url)}, but listen_addr uses port ${listener.port}`;
   const host = `${protocol}//${hostname}:${listener.port}`;
   const fix = `set base_url = "${host}", unless you use a proxy or port forwarding`;
@@ -104,7 +104,12 @@ function portComplaint(
   const plain = config.caListenAddr && parseListenAddress(config.caListenAddr);
   const port = portOf(url);
   if (isBehindProxy(config) || url.origin === new URL(config.baseUrl).origin) return undefined;
-  if (plain && (plain.kind === 'unix' || (url.protocol === 'http:' && plain.port === port))) {
+  if (
+    plain &&
+    (isBalanced(config) ||
+      plain.kind === 'unix' ||
+      (url.protocol === 'http:' && plain.port === port))
+  ) {
     return undefined;
   }
   const message =
@@ -184,6 +189,11 @@ function networks({ server }: Config): readonly Violation[] {
 function isBehindProxy({ listenAddr, baseUrl, tls }: Config): boolean {
   const isSocket = parseListenAddress(listenAddr)?.kind === 'unix';
   return isSocket || (!tls.enabled && baseUrl.startsWith('https:'));
+}
+
+/** Clients reach a cluster through a load balancer, whose ports need not be those of the nodes. */
+function isBalanced({ gossip }: Config): boolean {
+  return gossip !== undefined;
 }
 
 function portOf({ port, protocol }: URL): number {

@@ -126,7 +126,13 @@ function openOne(
   const { id, keyType, expiresMs, made, rootPem } = authority;
   if (made !== undefined) {
     const root_sha256 = rootPem && fingerprint(rootPem);
-    log.warn('ca', `created ${made}`, { id, root_sha256, file: ca.certFile });
+    // The first node of a cluster is expected to create the CA. On any other, it may be a mistake.
+    const isFounder = config.gossip?.discovery === true && config.gossip.peers.length === 0;
+    log[isFounder ? 'info' : 'warn']('ca', `created ${made}`, {
+      id,
+      root_sha256,
+      file: ca.certFile,
+    });
   }
   log.info('ca', 'opened', { id, key_type: keyType, expires: new Date(expiresMs).toISOString() });
   for (const { message, fix } of authority.doubts(Date.now())) {

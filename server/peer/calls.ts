@@ -306,7 +306,10 @@ export class Calls implements PeerPort {
       if (answer.status === REFUSALS.removed.status) {
         this.#notices.say('error', 'gossip: a peer reports that this node was removed', url);
       }
-      if (answer.status === REFUSALS.sender.status) this.#notices.say('warn', SENDER_REJECTED, url);
+      if (answer.status === REFUSALS.sender.status) {
+        const level = this.#fastTimes.has(peer) ? 'warn' : this.#notices.firstContactLevel(peer);
+        this.#notices.say(level, SENDER_REJECTED, url);
+      }
       // A different node at the peer's URL cannot open messages sealed to that peer.
       if ((senderOf(answer) ?? peer) !== peer) throw new Error(OTHER_NODE);
       const unfit = UNFIT.find((name) => REFUSALS[name].status === answer.status);

@@ -200,7 +200,10 @@ export class Endpoints {
   #refused({ socket, node }: Caller, { refusal, detail, status }: ChannelRefusal): Told {
     const { line } = REFUSALS[refusal];
     this.#metrics.increment('akamu_gossip_refusals_total', { reason: refusal });
-    this.#notices.say('warn', line, undefined, {
+    // A peer learns our boot id from this response, and retries at once.
+    const usual = refusal === 'boot' ? 'info' : 'warn';
+    const level = refusal === 'sender' ? this.#notices.firstContactLevel(node ?? '') : usual;
+    this.#notices.say(level, line, undefined, {
       from: socket.remoteAddress,
       node,
       ...(detail !== '' && { detail }),

@@ -26,6 +26,15 @@ test('a flood of one subject is a few lines, and the next one says how many were
   assert.is(lines.at(-1), `WARN gossip: a flood peer="x" suppressed=${1000 - length}`);
 });
 
+test('a node that is not known yet gets a warning only if that lasts', () => {
+  const { notices, clock } = watched();
+  assert.is(notices.firstContactLevel('a'), 'info');
+  clock.ms += 30_000;
+  assert.equal([notices.firstContactLevel('a'), notices.firstContactLevel('b')], ['warn', 'info']);
+  for (let n = 0; n < 2000; n++) notices.firstContactLevel(`made-up ${n}`);
+  assert.is(notices.firstContactLevel('c'), 'warn');
+});
+
 test('one subject does not silence another', () => {
   const { notices, lines } = watched();
   for (let n = 0; n < 1000; n++) notices.say('warn', 'a flood', 'x');

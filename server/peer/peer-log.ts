@@ -10,16 +10,38 @@ type Level = 'error' | 'warn' | 'info';
 /** A subject is a combination of message and peer. */
 export const LOG_PACE: Pace = { burst: 5, pauseMs: 12_000, subjects: 1_024 };
 
+/** How long two nodes may take to learn of each other: two gossip rounds by default. */
+const FIRST_CONTACT_MS = 30_000;
+const MAX_ID_LENGTH = 64;
+
 export class Notices {
   readonly #log: Log;
   readonly #target: string;
   readonly #paced: Paced;
+  readonly #nowMs: () => number;
+  /** When each node was first rejected as unknown, or first rejected this one. */
+  readonly #firstMs = new Map<string, number>();
 
   /** `nowMs`: a monotonic clock. */
   constructor(log: Log, nowMs: () => number = () => performance.now(), target = 'gossip') {
     this.#log = log;
     this.#target = target;
+    this.#nowMs = nowMs;
     this.#paced = new Paced(LOG_PACE, nowMs);
+  }
+
+  /**
+   * The level for a message that one side rejects because it does not know the other. When a node
+   * joins, one side always learns of the other first, so this needs attention only if it lasts.
+   */
+  firstContactLevel(node: string): Level {
+    const nowMs = this.#nowMs();
+    const key = node.slice(0, MAX_ID_LENGTH);
+    if (!this.#firstMs.has(key) && this.#firstMs.size < LOG_PACE.subjects) {
+      this.#firstMs.set(key, nowMs);
+    }
+    const firstMs = this.#firstMs.get(key) ?? Number.NEGATIVE_INFINITY;
+    return nowMs - firstMs < FIRST_CONTACT_MS ? 'info' : 'warn';
   }
 
   /** `line` may start with its log target, as it is quoted in the docs. */
