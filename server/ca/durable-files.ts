@@ -3,6 +3,7 @@
 // Invariant: no file is ever seen half written, and only `replaceFile` overwrites one.
 
 import {
+  chmodSync,
   chownSync,
   closeSync,
   existsSync,
@@ -85,6 +86,8 @@ export function replaceFile(path: string, content: string): void {
   const { mode, uid, gid } = statSync(path);
   dropPending(path);
   writePending({ path, content, mode: mode & 0o777 });
+  // The umask applies to a new file.
+  chmodSync(pendingPath(path), mode & 0o777);
   // Root may be running this on behalf of the server's user.
   if (process.getuid?.() === 0) chownSync(pendingPath(path), uid, gid);
   settle(path);
