@@ -25,6 +25,7 @@ process.exitCode = await runCommandLine(process.argv.slice(2), {
   isJournal: isJournalStream(process.env['JOURNAL_STREAM'], 2),
   version: programVersion(),
   env: process.env,
+  serviceConfig: '/etc/akamu/akamu.toml',
   serve: async (...start) => {
     const signals = listenForSignals();
     return (await import('./serve.ts')).serve(signals, ...start);

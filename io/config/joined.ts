@@ -4,7 +4,7 @@
 
 import { stringify } from 'smol-toml';
 import type { JsonObject } from '../../core/lib/json.ts';
-import { isLoopback, isWildcard, parseListenAddress } from './setting/address.ts';
+import { isLoopback, isWildcard, listenText, parseListenAddress } from './setting/address.ts';
 import type { CaPlaces, SharedSettings } from './shared.ts';
 
 export interface Told extends SharedSettings {
@@ -67,18 +67,14 @@ ${stringify(table)}`;
 /** The gossip listen address: our address facing the cluster, with the port that peers use. */
 function peerListener({ url, ownAddress }: Way, self: string = url): string {
   const { port, protocol } = new URL(self);
-  return withPort(ownAddress, port || (protocol === 'https:' ? '443' : '80'));
+  return listenText(ownAddress, port || (protocol === 'https:' ? '443' : '80'));
 }
 
 /** Replaces an address that is specific to the other host with this machine's. */
 function onThisHost(told: string, ownAddress: string): string {
   const address = parseListenAddress(told);
   if (address?.kind !== 'tcp' || isWildcard(address.host) || isLoopback(address.host)) return told;
-  return withPort(ownAddress, String(address.port));
-}
-
-function withPort(address: string, port: string): string {
-  return `${address.includes(':') ? `[${address}]` : address}:${port}`;
+  return listenText(ownAddress, String(address.port));
 }
 
 function casHere(told: unknown, cas: readonly CaPlaces[]): readonly object[] {

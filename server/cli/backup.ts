@@ -3,17 +3,15 @@
 
 import { existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { readTextFile } from '../../io/files/operator-file.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { backUp, restore } from '../node/backup.ts';
 import { databasePlace } from '../node/store.ts';
 import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
+import { readPassphrase, requireLength } from './passphrase.ts';
 import { requireThisHost } from './remote.ts';
 import { show, withConfig } from './server-command.ts';
 
 const BYTES_PER_MIB = 1_048_576;
-/** A stolen backup can be attacked offline. Restoring accepts any length, for older backups. */
-const MIN_PASSPHRASE_LENGTH = 12;
 
 export async function saveBackup(values: OptionValues, context: Context): Promise<ExitCode> {
   const file = textOption(values, 'FILE')!;
@@ -68,20 +66,7 @@ function requirePlace(file: string, isForced: boolean): void {
   );
 }
 
-function requireLength(passphrase: string): void {
-  if ([...passphrase.normalize('NFC').trim()].length >= MIN_PASSPHRASE_LENGTH) return;
-  throw new OperatorError(
-    `the passphrase is too short to protect CA keys; use at least ${MIN_PASSPHRASE_LENGTH} ` +
-      'characters, for example from: openssl rand -base64 24',
-  );
-}
-
-/** The first line of the file, without the newline that editors and `echo` add. */
 function passphraseOf(values: OptionValues): string | undefined {
   const file = textOption(values, 'ca-files');
-  if (file === undefined) return undefined;
-  const passphrase = readTextFile(file).split(/\r?\n/, 1)[0]!;
-  if (passphrase === '')
-    throw new OperatorError(`the first line of ${file} is empty; put the passphrase there`);
-  return passphrase;
+  return file === undefined ? undefined : readPassphrase(file);
 }

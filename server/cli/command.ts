@@ -76,6 +76,8 @@ export interface Context {
   readonly version: string;
   /** The environment of the process. */
   readonly env: { readonly [name: string]: string | undefined };
+  /** Where an installed service has its config file. */
+  readonly serviceConfig?: string;
   /** Runs the server until it is told to stop. `reload` reads the configuration again. */
   readonly serve: (config: Config, log: Log, reload: () => LoadResult) => Promise<void>;
   readonly simulator: () => Promise<Simulator>;

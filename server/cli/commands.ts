@@ -8,13 +8,13 @@ import { showStatus } from './cluster-status.ts';
 import { type Command, later, type Option } from './command.ts';
 import { printCompletion } from './completion.ts';
 import { FOUND_COMMANDS } from './found-table.ts';
-import { initialize } from './init.ts';
 import { LOG_COMMANDS } from './log-commands.ts';
 import { handOverReply } from './mail-reply.ts';
 import { OPERATOR_COMMANDS } from './operator-table.ts';
 import { CONFIG, HERE_OPTIONS, JSON_OPTION, SERVER_CONFIG, SERVER_OPTIONS } from './options.ts';
 import { showReadiness } from './ready.ts';
 import { reloadServer } from './reload.ts';
+import { CLUSTER_SETUP_COMMANDS, INIT_COMMAND, SERVICE_COMMAND } from './setup-table.ts';
 import { SHELLS } from './shells.ts';
 import { startServer } from './start-server.ts';
 import { CA_SHOW_COMMAND, STATUS_COMMAND } from './status-table.ts';
@@ -36,30 +36,8 @@ export const COMMANDS: readonly Command[] = [
     options: [CONFIG],
     run: startServer,
   },
-  {
-    words: ['init'],
-    summary: 'Create a config file.',
-    details: [
-      'Prompts for the hostname, the CA name and the private networks to issue certificates for,',
-      'then writes a short config file. Without a terminal, it behaves like --full. An existing',
-      'file is only overwritten with --force.',
-    ],
-    options: [
-      {
-        name: 'config',
-        short: 'c',
-        value: 'FILE',
-        doc: 'Config file to create. Default: ./akamu.toml.',
-      },
-      { name: 'yes', short: 'y', doc: 'Accept the suggested answers without prompting.' },
-      {
-        name: 'full',
-        doc: 'Write every setting with its default and an explanation, without prompting.',
-      },
-      { name: 'force', doc: 'Overwrite the file if it exists.' },
-    ],
-    run: initialize,
-  },
+  INIT_COMMAND,
+  SERVICE_COMMAND,
   {
     words: ['config', 'check'],
     summary: 'Validate a config file and report all errors.',
@@ -68,7 +46,10 @@ export const COMMANDS: readonly Command[] = [
       'code. The certificate and key files that the config refers to are checked too, if you can',
       'read them. With --json, prints the effective config or the errors to standard output.',
     ],
-    options: [CONFIG, { name: 'json', doc: 'Print the result as JSON, with secrets redacted.' }],
+    options: [
+      SERVER_CONFIG,
+      { name: 'json', doc: 'Print the result as JSON, with secrets redacted.' },
+    ],
     run: later(async () => (await import('./config-check.ts')).checkConfig),
   },
   {
@@ -241,29 +222,7 @@ export const COMMANDS: readonly Command[] = [
     run: later(async () => (await import('./ca-renewal.ts')).renewRootList),
   },
   ...LOG_COMMANDS,
-  {
-    words: ['cluster', 'join'],
-    summary: "Create a new node's config from an existing node.",
-    details: [
-      'Run this on the new host, in the directory where the node will run. CA keys are never sent',
-      'to the new node: if they are missing, this prints the commands to copy them and exits with',
-      '1. The node joins the cluster when you start it.',
-    ],
-    argument: {
-      name: 'URL',
-      doc: 'Gossip URL of a running node, as in [gossip] peers, such as http://node1.acme.internal:8081.',
-    },
-    options: [
-      {
-        name: 'config',
-        short: 'c',
-        value: 'FILE',
-        doc: 'Config file to create. Default: ./akamu.toml.',
-      },
-      { name: 'force', doc: 'Overwrite the file if it exists.' },
-    ],
-    run: later(async () => (await import('./join.ts')).joinCluster),
-  },
+  ...CLUSTER_SETUP_COMMANDS,
   {
     words: ['cluster', 'status'],
     summary: 'Show cluster health and replication lag.',
@@ -323,7 +282,7 @@ export const COMMANDS: readonly Command[] = [
     details: [
       'All nodes reject the removed node from then on, and it can only rejoin with a new',
       'database. Stop the node first: a node that still responds is only removed with --force.',
-      'Afterwards, delete its URL from [gossip] peers on the other nodes.',
+      'Unless [gossip] discovery is on, also delete its URL from peers on the other nodes.',
     ],
     argument: { name: 'ID', doc: 'Node ID, as shown by `akamu cluster status`.' },
     options: [

@@ -17,8 +17,8 @@ export class ConfigFile {
   readonly option: string;
   readonly #isForced: boolean;
 
-  constructor(values: OptionValues) {
-    this.path = textOption(values, 'config') ?? DEFAULT_CONFIG_FILE;
+  constructor(values: OptionValues, path: string | undefined = textOption(values, 'config')) {
+    this.path = path ?? DEFAULT_CONFIG_FILE;
     this.option = this.path === DEFAULT_CONFIG_FILE ? '' : ` --config ${this.path}`;
     this.#isForced = values.has('force');
   }

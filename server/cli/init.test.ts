@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Config, exampleConfig, loadConfig } from '../../io/config/index.ts';
+import { type Config, exampleConfig, loadConfig, warningsOf } from '../../io/config/index.ts';
 import { HOUSE_CA } from '../../io/config/testing/house-ca.ts';
 import { runCommand } from './testing/command.ts';
 
@@ -42,10 +42,10 @@ test('an answer that cannot work is asked again, with the reason', async () => {
   const hosts = ['https://a.test', 'a.test:443', '*.a.test', 'a b', 'CA.corp.test'];
   const names = ['x'.repeat(65), 'House CA'];
   const networks = ['10.0.0.1/8', '10.0.0.0/8, 9.9.9.9', 'all', '10.0.0.0/8 fd00::/8'];
-  const { code, err, asked } = await initWith([...hosts, ...names, ...networks]);
+  const { code, err, asked } = await initWith(['maybe', 'no', ...hosts, ...names, ...networks]);
   assert.is(code, 0, err);
-  assert.is(asked.length, 11);
-  assert.is(err.match(/^fix: /gm)?.length, 8);
+  assert.is(asked.length, 13);
+  assert.is(err.match(/^fix: /gm)?.length, 9);
   const { baseUrl, ca, server } = written();
   assert.equal(
     [baseUrl, ca[0]!.commonName, ca[0]!.organization, server.validationNetworks],
@@ -54,7 +54,7 @@ test('an answer that cannot work is asked again, with the reason', async () => {
 });
 
 test('who gives up, or has a file already, is not asked on, and nothing is written', async () => {
-  for (const answers of [[], [''], ['', '']]) {
+  for (const answers of [[], [''], ['', ''], ['', '', '']]) {
     const { code, err } = await initWith(answers);
     assert.is(code, 1);
     assert.match(err, 'no file was written');
@@ -75,8 +75,8 @@ test('--yes takes what is proposed, with a terminal and without', async () => {
   assert.ok(written().ca[0]!.commonName.endsWith(' CA'));
   assert.is((await runCommand(['init', '--yes', '--force'])).code, 0);
   assert.is(readFileSync('akamu.toml', 'utf8'), first);
-  assert.is((await initWith(['', '', ''], '--force')).code, 0);
-  assert.is(readFileSync('akamu.toml', 'utf8'), first, 'Enter three times is the same');
+  assert.is((await initWith(['', '', '', ''], '--force')).code, 0);
+  assert.is(readFileSync('akamu.toml', 'utf8'), first, 'Enter four times is the same');
 });
 
 test('--full writes every setting and asks nothing', async () => {
@@ -86,7 +86,7 @@ test('--full writes every setting and asks nothing', async () => {
 });
 
 test('a trial for localhost proposes loopback', async () => {
-  assert.is((await initWith(['localhost', '', ''])).code, 0);
+  assert.is((await initWith(['', 'localhost', '', ''])).code, 0);
   assert.equal(written().server.validationNetworks, ['127.0.0.0/8', '::1']);
   assert.is(written().listenAddr, '127.0.0.1:8443');
 });
@@ -94,10 +94,61 @@ test('a trial for localhost proposes loopback', async () => {
 test('a CA that is there keeps its name, and is not asked for another', async () => {
   mkdirSync('data/ca', { recursive: true });
   writeFileSync('data/ca/cert.pem', HOUSE_CA);
-  const { err, asked } = await initWith(['ca.test', '']);
-  assert.is(asked.length, 2);
+  const { err, asked } = await initWith(['', 'ca.test', '']);
+  assert.is(asked.length, 3);
   assert.match(err, 'This directory already contains a CA: "House CA"');
   assert.equal([written().ca[0]!.commonName, written().ca[0]!.organization], ['House CA', 'House']);
+});
+
+test("a cluster needs the load balancer's name, and its first node starts without warnings", async () => {
+  const { code, err, asked } = await initWith([
+    'yes',
+    '',
+    'ca.corp.test',
+    '',
+    'none',
+    '0.0.0.0',
+    '10.1.2.3',
+  ]);
+  assert.is(code, 0, err);
+  assert.match(asked[1]!, /load balancer's name, not this machine's\.\n> $/);
+  const { baseUrl, ca, gossip } = written();
+  assert.equal(
+    [baseUrl, ca[0]!.crlUrl, gossip?.listenAddr, gossip?.discovery],
+    ['https://ca.corp.test', 'http://ca.corp.test/ca/crl', '10.1.2.3:8082', true],
+  );
+  const loaded = loadConfig('akamu.toml');
+  assert.equal(loaded.ok && warningsOf(loaded), []);
+});
+
+test('options answer the questions, with a terminal and without', async () => {
+  const options =
+    '--cluster --host ca.corp.test --ca-name Corp --networks 10.0.0.0/8 --address fd00::1';
+  const { code, asked } = await initWith([], ...options.split(' '));
+  assert.equal([code, asked], [0, []]);
+  const first = readFileSync('akamu.toml', 'utf8');
+  assert.equal(
+    [written().ca[0]!.commonName, written().gossip?.listenAddr],
+    ['Corp', '[fd00::1]:8082'],
+  );
+  assert.is((await runCommand(['init', '--force', ...options.split(' ')])).code, 0);
+  assert.is(readFileSync('akamu.toml', 'utf8'), first);
+});
+
+test('an option that cannot work is named, and nothing is written', async () => {
+  for (const [options, message] of [
+    ['--cluster', '--host: a cluster needs the hostname'],
+    ['--host https://a.test', '--host: that is not a plain hostname'],
+    ['--host a.test --networks all', '--networks: "all"'],
+    ['--host a.test --address 10.0.0.1:80', '--address: '],
+    ['--host a.test --address 127.0.0.1', 'do not go together'],
+    ['--host a.test --full', 'cannot be used with --host'],
+  ] as const) {
+    const { code, err } = await runCommand(['init', ...options.split(' ')]);
+    assert.is.not(code, 0);
+    assert.match(err, message);
+    assert.not(existsSync('akamu.toml'));
+  }
 });
 
 test.run();

@@ -5,28 +5,41 @@ import { dirname, resolve } from 'node:path';
 import { subjectOf } from '../../io/config/ca-names.ts';
 import { exampleConfig, readConfig } from '../../io/config/index.ts';
 import { type Answers, starterConfig } from '../../io/config/starter.ts';
+import { OperatorError } from '../../io/operator-error.ts';
 import { wrap } from '../../io/printable.ts';
+import { isLoopbackHost } from '../../io/validate/own-addresses.ts';
 import { machineName, thisMachine } from '../host/machine.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from './command.ts';
 import { ConfigFile } from './config-file.ts';
 import { WIDTH } from './layout.ts';
 import {
+  addressQuestion,
+  CLUSTER_QUESTION,
   hostQuestion,
   houseOf,
   nameQuestion,
   networksQuestion,
   type Question,
+  requireAnswer,
 } from './questions.ts';
 import type { Ask } from './terminal.ts';
 
 type CaName = Pick<Answers, 'caName' | 'organization'>;
 
+/** The options that answer a question. */
+const ANSWERS = ['cluster', 'host', 'ca-name', 'networks', 'address'];
+
 export async function initialize(values: OptionValues, context: Context): Promise<ExitCode> {
   const file = new ConfigFile(values);
   const obstacle = file.obstacle();
   if (obstacle) return refuse(obstacle, context);
+  const given = ANSWERS.find((name) => values.has(name));
+  if (given && values.has('full')) {
+    context.tell(`akamu init: --full writes the defaults, so it cannot be used with --${given}\n`);
+    return EXIT.usage;
+  }
   // Scripts that pass no further options rely on getting the full file.
-  if (values.has('full') || !(values.has('yes') || context.ask)) {
+  if (values.has('full') || !(values.has('yes') || given || context.ask)) {
     return write(
       file,
       exampleConfig(),
@@ -35,53 +48,77 @@ export async function initialize(values: OptionValues, context: Context): Promis
     );
   }
   const made = dirname(resolve(file.path)) === process.cwd() ? earlierCa() : undefined;
-  const answers = await interview(values.has('yes') ? undefined : context.ask, made, context);
+  const answers = await interview(
+    values,
+    values.has('yes') ? undefined : context.ask,
+    made,
+    context,
+  );
   if (answers === undefined) {
     context.tell('\nakamu init: cancelled; no file was written\n');
     return EXIT.failure;
   }
   const { program } = thisMachine();
-  const next =
-    `review it; the CA name cannot be changed after the first start\nthen: ${program} ` +
-    `serve${file.option}`;
-  return write(file, starterConfig(answers), context, next);
+  const next = [
+    'review it; the CA name cannot be changed after the first start',
+    `then: ${program} serve${file.option}`,
+    `or, as root: ${program} service install${file.option}`,
+    ...(answers.nodeAddress ? [`to add nodes once it runs: ${program} cluster invite`] : []),
+  ];
+  return write(file, starterConfig(answers), context, next.join('\n'));
 }
 
-/** Uses the defaults if not interactive; undefined if the input ends early. */
+/** Options answer questions, and so do defaults if there is no `ask`. Undefined if cancelled. */
 async function interview(
+  values: OptionValues,
   ask: Ask | undefined,
   made: CaName | undefined,
   context: Context,
 ): Promise<Answers | undefined> {
   const machine = thisMachine();
+  const answer = async <T>(question: Question<T>, option: string): Promise<T | undefined> => {
+    if (ask === undefined || values.has(option)) return requireAnswer(question, option, values);
+    return answerTo(question, ask, context);
+  };
   if (ask) context.tell('Press Enter to accept the default in brackets.\n');
-  const host = await answerTo(hostQuestion(machineName()), ask, context);
+  const isCluster =
+    values.has('cluster') || values.has('address') || (await answer(CLUSTER_QUESTION, 'cluster'));
+  if (isCluster === undefined) return undefined;
+  const host = await answer(hostQuestion(machineName(), isCluster), 'host');
   if (host === undefined) return undefined;
   if (made) tellOfCa(made.caName, context);
-  const caName = made?.caName ?? (await answerTo(nameQuestion(host), ask, context));
+  const caName = made?.caName ?? (await answer(nameQuestion(host), 'ca-name'));
   if (caName === undefined) return undefined;
-  const networks = await answerTo(networksQuestion(host, machine), ask, context);
+  const networks = await answer(networksQuestion(host, machine), 'networks');
   if (networks === undefined) return undefined;
   const organization = made?.organization ?? houseOf(host);
-  const hasIpv6 = machine.addresses.some((address) => address.includes(':'));
-  return { host, caName, organization, networks, everywhere: hasIpv6 ? '::' : '0.0.0.0' };
+  const everywhere = machine.addresses.some((each) => each.includes(':')) ? '::' : '0.0.0.0';
+  const answers = { host, caName, organization, networks, everywhere };
+  if (!isCluster) return answers;
+  // In a trial, 127.0.0.1 stays free for the load balancer.
+  const own = isLoopbackHost(host) ? ['127.0.0.11'] : machine.addresses;
+  const nodeAddress = await answer(addressQuestion(own), 'address');
+  if (nodeAddress === undefined) return undefined;
+  if (isLoopbackHost(host) === isLoopbackHost(nodeAddress)) return { ...answers, nodeAddress };
+  throw new OperatorError(
+    `${host} and ${nodeAddress} do not go together: for a trial on one machine, both must be ` +
+      'loopback, and otherwise neither',
+  );
 }
 
 /** Asks until the answer is valid. */
 async function answerTo<T>(
   { text, proposal, read }: Question<T>,
-  ask: Ask | undefined,
+  ask: Ask,
   context: Context,
 ): Promise<T | undefined> {
   for (;;) {
-    const answer = ask === undefined ? '' : await ask(`\n${text}\n[${proposal}] `);
+    const answer = await ask(`\n${text}\n${proposal === '' ? '>' : `[${proposal}]`} `);
     if (answer === undefined) return undefined;
     const result = read(answer.trim() || proposal);
     if ('value' in result) return result.value;
     const lines = [result.message, `fix: ${result.fix}`].flatMap((text) => wrap(text, WIDTH));
     context.tell(`${lines.join('\n')}\n`);
-    // Without a user to correct it, an invalid default would be rejected forever.
-    if (ask === undefined) return undefined;
   }
 }
 

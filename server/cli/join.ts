@@ -1,4 +1,4 @@
-// `akamu cluster join`: fetches the settings that a cluster shares from a running node, and writes
+// `akamu cluster join URL`: fetches the settings that a cluster shares from a running node, and writes
 // the configuration for a new machine. Invariant: it does not register this machine with any node
 // or transfer CA keys; for missing files it prints a copy command. Never here: which settings are
 // shared (io/config/shared.ts).
@@ -23,7 +23,7 @@ import { loadIfPresent } from '../ca/files.ts';
 import { thisMachine } from '../host/machine.ts';
 import { advertisedUrl } from '../node/cluster-options.ts';
 import { deriveSecret } from '../x509/keys.ts';
-import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues } from './command.ts';
 import { ConfigFile } from './config-file.ts';
 
 /** The data directory of Akamu's packaged service. */
@@ -38,8 +38,11 @@ interface Place {
   readonly there: string;
 }
 
-export async function joinCluster(values: OptionValues, context: Context): Promise<ExitCode> {
-  const url = textOption(values, 'URL')!;
+export async function joinCluster(
+  url: string,
+  values: OptionValues,
+  context: Context,
+): Promise<ExitCode> {
   const complaint = checkFormat('peer-url', url);
   if (complaint) throw new OperatorError(`the URL ${complaint.message}; ${complaint.fix}`);
   if (!HOST.test(new URL(url).hostname)) throw new OperatorError('the URL has an invalid hostname');
@@ -75,9 +78,10 @@ export async function joinCluster(values: OptionValues, context: Context): Promi
     const setting = printable(path.join('.'));
     context.tell(`${setting} comes from ${describeSource(source)}: provide it on this host too\n`);
   }
+  context.tell(`next: ${thisMachine().program} serve${file.option}\n`);
+  if (read.config.gossip?.discovery) return EXIT.ok;
   context.tell(
-    `next: ${thisMachine().program} serve${file.option}\n` +
-      `then: add "${advertisedUrl(read.config, hostname())}" to [gossip] peers on the other nodes, and run ` +
+    `then: add "${advertisedUrl(read.config, hostname())}" to [gossip] peers on the other nodes, and run ` +
       'akamu reload there\n',
   );
   return EXIT.ok;

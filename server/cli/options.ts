@@ -15,7 +15,7 @@ export const SERVER_CONFIG: Option = {
   name: 'config',
   short: 'c',
   value: 'FILE',
-  doc: "The server's config file. Default: ./akamu.toml if it exists.",
+  doc: "The server's config file. Default: ./akamu.toml, or that of the installed service.",
 };
 
 /** For commands that work with the database and the keys of a node. */

@@ -1,13 +1,17 @@
 // The questions that `akamu init` asks, with their default answers.
 // Invariant: every default passes its own validation, and an invalid answer is rejected with a
-// reason.
+// reason. An empty default means that there is none.
 
 import { readDnsName, readIpAddress } from '../../core/contract/identifier.ts';
 import { parseNetwork } from '../../core/contract/ip-network.ts';
+import { isWildcard } from '../../io/config/setting/address.ts';
 import { type Complaint, checkFormat } from '../../io/config/setting/format.ts';
+import { OperatorError } from '../../io/operator-error.ts';
+import { printable } from '../../io/printable.ts';
 import { adds } from '../../io/validate/address-policy.ts';
 import { isLoopbackHost } from '../../io/validate/own-addresses.ts';
 import type { Machine } from '../host/machine.ts';
+import { type OptionValues, textOption } from './command.ts';
 
 export interface Question<T> {
   readonly text: string;
@@ -20,12 +24,26 @@ export interface Question<T> {
 const MAX_HOUSE = 61;
 const NONE = 'none';
 
-export function hostQuestion(name: string): Question<string> {
+export const CLUSTER_QUESTION: Question<boolean> = {
+  text: 'Is this the first node of a cluster behind a load balancer? You can also add\nnodes later.',
+  proposal: 'no',
+  read: (answer) => {
+    if (/^(?:y|yes|n|no)$/i.test(answer)) return { value: /^y/i.test(answer) };
+    return { message: 'that is neither yes nor no', fix: 'enter yes or no' };
+  },
+};
+
+/** `name` is this machine's, which is no default for a cluster: clients must outlive the machine. */
+export function hostQuestion(name: string, isCluster: boolean = false): Question<string> {
+  const advice = isCluster
+    ? "Enter the load balancer's name, not this machine's."
+    : "A DNS alias is better than this machine's name: it can move to a cluster later.";
   return {
-    text: 'Which hostname will clients use to reach this server?',
-    proposal: name,
+    text: `Which hostname will clients use to reach the CA?\n${advice}`,
+    proposal: isCluster ? '' : name,
     read: (answer) => {
       const fix = 'enter a hostname such as acme.example.com, or an IP address';
+      if (answer === '') return { message: 'a cluster needs the hostname that clients use', fix };
       if (/\/|^[^:]*:\d*$/.test(answer)) {
         return { message: 'that is not a plain hostname', fix: `${fix}, without a scheme or port` };
       }
@@ -73,6 +91,27 @@ export function networksQuestion(
       return { value: networks };
     },
   };
+}
+
+/** `addresses` are this machine's, the most likely one first. */
+export function addressQuestion(addresses: readonly string[]): Question<string> {
+  return {
+    text: 'At which IP address will the other nodes reach this one?',
+    proposal: addresses[0] ?? '',
+    read: (answer) => {
+      const address = readIpAddress(answer);
+      if (address.ok && !isWildcard(address.value.value)) return { value: address.value.value };
+      const message = "this host's IP address is needed";
+      return { message, fix: 'enter a single address without a port, such as 10.0.0.1' };
+    },
+  };
+}
+
+/** The value of an option, or else the default. Throws an OperatorError if it is invalid. */
+export function requireAnswer<T>(question: Question<T>, option: string, values: OptionValues): T {
+  const result = question.read(textOption(values, option)?.trim() ?? question.proposal);
+  if ('value' in result) return result.value;
+  throw new OperatorError(printable(`--${option}: ${result.message}; ${result.fix}`));
 }
 
 /** The organization's domain: `corp.example` for `acme.corp.example`. */

@@ -9,6 +9,7 @@ import { type CommandLine, commandOf, parseCommandLine } from './command-line.ts
 import { COMMANDS } from './commands.ts';
 import { helpText, usageOf } from './help.ts';
 import { painter } from './layout.ts';
+import { withServiceConfig } from './service-config.ts';
 
 /** `args` without the interpreter and the program. */
 export async function runCommandLine(
@@ -51,7 +52,7 @@ async function runCommand(
   context: Context,
 ): Promise<ExitCode> {
   try {
-    return await command.run(values, context, rest);
+    return await command.run(withServiceConfig(command, values, context), context, rest);
   } catch (error) {
     context.tell(`akamu ${command.words.join(' ')}: ${accountOf(error)}\n`);
     return EXIT.failure;

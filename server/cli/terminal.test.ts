@@ -47,12 +47,12 @@ function typed(program: string, first: string, text: string): string {
 
 const init = (file: string): string => `"${process.execPath}" "${MAIN}" init -c ${file}`;
 const REST = 'read rest; echo "the shell has: $rest"';
-const ANSWERS = 'ca.corp.example\rHouse Ä CB\x7fA\rnone\rakamu serve\r';
+const ANSWERS = 'no\rca.corp.example\rHouse Ä CB\x7fA\rnone\rakamu serve\r';
 
 if (HAS_PYTHON) {
   test('each question takes one line of what was pasted, and the shell has the rest', () => {
     for (const [file, first] of [
-      ['asked.toml', 'this server?'],
+      ['asked.toml', 'nodes later.'],
       ['early.toml', ''],
     ] as const) {
       const seen = typed(`${init(file)}; ${REST}`, first, ANSWERS);
@@ -69,6 +69,16 @@ if (HAS_PYTHON) {
       const seen = typed(`trap : INT; ${init('none.toml')}; echo "code $?"`, '] ', key);
       assert.match(seen, /no file was written\ncode 1\n$/);
     }
+  });
+
+  test('a secret is not echoed, and can be corrected', () => {
+    const module = JSON.stringify(new URL('terminal.js', import.meta.url).href);
+    const script = `import(${module}).then(async ({ terminal }) => {
+      const answer = await terminal()("Passphrase: ", { isSecret: true });
+      console.log(answer.toUpperCase());
+    })`;
+    const program = `"${process.execPath}" -e '${script}'`;
+    assert.is(typed(program, 'Passphrase: ', 'oops\x15secrey\x7ft\r'), 'Passphrase: \nSECRET\n');
   });
 } else skip(test, 'prompts at a terminal', 'python3 is not installed');
 

@@ -6,20 +6,27 @@ import { isatty, ReadStream } from 'node:tty';
 import { printable } from '../../io/printable.ts';
 
 /** The answer without its newline; undefined if the user cancels (Ctrl-C, Ctrl-D). */
-export type Ask = (question: string) => Promise<string | undefined>;
+export type Ask = (
+  question: string,
+  how?: { readonly isSecret: boolean },
+) => Promise<string | undefined>;
 
 const [STDIN, STDERR] = [0, 2];
 /** The raw bytes of Ctrl-C, Ctrl-D and Enter, as they arrive in type-ahead from the shell. */
 const [CTRL_C, CTRL_D, LINE_FEED, CARRIAGE_RETURN] = [3, 4, 10, 13];
+/** Backspace and Ctrl-U, which the terminal passes on while it does not echo. */
+const ERASERS: readonly number[] = [8, 127];
+const CTRL_U = 21;
 const ENDS: readonly number[] = [LINE_FEED, CARRIAGE_RETURN];
 
 /** Undefined unless both input and output are terminals. */
 export function terminal(): Ask | undefined {
   if (!isatty(STDIN) || !isatty(STDERR)) return undefined;
-  return async (question) => {
-    const { answer, isEarly } = await readLine(question);
+  return async (question, { isSecret } = { isSecret: false }) => {
+    const { answer, isEarly } = await readLine(question, isSecret);
+    if (isSecret) process.stderr.write('\n');
     // Type-ahead was echoed before the prompt, if at all.
-    if (answer === undefined || isEarly) process.stderr.write(`${printable(answer ?? '')}\n`);
+    else if (answer === undefined || isEarly) process.stderr.write(`${printable(answer ?? '')}\n`);
     return answer;
   };
 }
@@ -31,12 +38,13 @@ interface Line {
 }
 
 /** Relies on the terminal's own line editing, and leaves unread input in its buffer. */
-function readLine(question: string): Promise<Line> {
+function readLine(question: string, isSecret: boolean): Promise<Line> {
   return new Promise((resolve) => {
     const line: number[] = [];
     let isEarly = true;
     const end = (answer: string | undefined): void => {
       process.off('SIGINT', giveUp);
+      if (isSecret && !input.destroyed) input.setRawMode(false);
       input.destroy();
       resolve({ answer, isEarly });
     };
@@ -45,6 +53,8 @@ function readLine(question: string): Promise<Line> {
       if (length === 0) return true;
       if (byte === CTRL_C || byte === CTRL_D) giveUp();
       else if (ENDS.includes(byte)) end(Buffer.from(line).toString('utf8'));
+      else if (isSecret && ERASERS.includes(byte)) line.pop();
+      else if (isSecret && byte === CTRL_U) line.length = 0;
       else line.push(byte);
       return !input.destroyed;
     };
@@ -54,6 +64,7 @@ function readLine(question: string): Promise<Line> {
     process.once('SIGINT', giveUp);
     input.once('end', giveUp);
     input.once('error', giveUp);
+    if (isSecret) input.setRawMode(true);
     // Prompt only now that an answer or a cancellation can be handled.
     process.stderr.write(question);
     input.resume();

@@ -88,6 +88,11 @@ export function urlOf({ host, port }: TcpAddress, hostname: string): string {
   return new URL(`http://${name.includes(':') ? `[${name}]` : name}:${port}`).origin;
 }
 
+/** `host:port`, with brackets around an IPv6 address. */
+export function listenText(host: string, port: number | string): string {
+  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
+}
+
 export function isWildcard(host: string): boolean {
   return host === '0.0.0.0' || host === '::';
 }

@@ -1,0 +1,23 @@
+// Passphrases that protect CA keys in a backup or an invitation.
+// Invariant: a passphrase comes from a file or a prompt, never from the command line.
+
+import { readTextFile } from '../../io/files/operator-file.ts';
+import { OperatorError } from '../../io/operator-error.ts';
+
+/** A stolen file can be attacked offline. Reading accepts any length, for older backups. */
+const MIN_PASSPHRASE_LENGTH = 12;
+
+/** The first line of the file, without the newline that editors and `echo` add. */
+export function readPassphrase(file: string): string {
+  const passphrase = readTextFile(file).split(/\r?\n/, 1)[0]!;
+  if (passphrase !== '') return passphrase;
+  throw new OperatorError(`the first line of ${file} is empty; put the passphrase there`);
+}
+
+export function requireLength(passphrase: string): void {
+  if ([...passphrase.normalize('NFC').trim()].length >= MIN_PASSPHRASE_LENGTH) return;
+  throw new OperatorError(
+    `the passphrase is too short to protect CA keys; use at least ${MIN_PASSPHRASE_LENGTH} ` +
+      'characters, for example from: openssl rand -base64 24',
+  );
+}

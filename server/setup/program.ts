@@ -1,0 +1,123 @@
+// Makes Node.js and Akamu runnable by the service. An installation that the service cannot see or
+// read, such as a checkout or nvm in a home directory, is copied to /usr/local/lib/akamu.
+// Invariant: an earlier copy is replaced only by one that the service's user has run successfully.
+
+import {
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { OperatorError } from '../../io/operator-error.ts';
+import {
+  isHidden,
+  isWithin,
+  makeDirectory,
+  runAsService,
+  type System,
+  servicePaths,
+} from './system.ts';
+
+export type Program = Pick<System, 'node' | 'package'>;
+
+export const MAIN = 'dist/server/main.js';
+const SHIPPED = [
+  ...['package.json', 'akamu.example.toml', 'deploy/akamu.service', 'docs'],
+  ...['dist/core', 'dist/io', 'dist/server', 'dist/sim'],
+];
+const NOT_SHIPPED =
+  /^testing$|\.(?:test|contract)\.js(?:\.map)?$|\.d\.ts(?:\.map)?$|\.tsbuildinfo$/;
+const MAX_PACKAGES = 1_000;
+
+/** Returns the paths at which the service runs the program. */
+export function installProgram(system: System): Program {
+  const { program: target } = servicePaths(system);
+  const isUsable = (path: string, ...command: readonly string[]): boolean => {
+    return !isHidden(system, path) && runAsService(system, ...command) === undefined;
+  };
+  const keepsNode = isUsable(system.node, system.node, '--version');
+  const main = join(system.package, MAIN);
+  const keepsPackage =
+    isUsable(system.package, 'test', '-r', main) &&
+    dependenciesOf(system.package).every(([, path]) => isUsable(path, 'test', '-x', path));
+  if (keepsNode && keepsPackage) return system;
+  const at = (directory: string): Program => ({
+    node: keepsNode ? system.node : join(directory, 'bin/node'),
+    package: keepsPackage ? system.package : directory,
+  });
+  const staged = `${target}.new`;
+  rmSync(staged, { recursive: true, force: true });
+  try {
+    // Whatever runs from the earlier copy must be part of the new one.
+    if (!keepsNode || isWithin(target, system.node)) copy(system.node, join(staged, 'bin/node'));
+    if (!keepsPackage || system.package === target) copyPackage(system.package, staged);
+    const trial = at(staged);
+    const failure = runAsService(system, trial.node, join(trial.package, MAIN), '--version');
+    if (failure !== undefined) {
+      throw new OperatorError(
+        `the service cannot run a copy of ${system.node} and ${system.package}; install Node.js ` +
+          `for all users, and run this command with it\n${failure}`,
+      );
+    }
+    rmSync(target, { recursive: true, force: true });
+    renameSync(staged, target);
+  } finally {
+    rmSync(staged, { recursive: true, force: true });
+  }
+  return at(target);
+}
+
+/** Copies the package with its runtime dependencies, wherever the package manager has put them. */
+function copyPackage(source: string, target: string): void {
+  for (const name of SHIPPED) copy(join(source, name), join(target, name), NOT_SHIPPED);
+  /** The source of each copy, by the copy's path. Iteration also visits the entries it adds. */
+  const copies = new Map([[target, source]]);
+  for (const [to, from] of copies) {
+    if (copies.size > MAX_PACKAGES) throw new OperatorError(`${source} has too many dependencies`);
+    for (const [name, path] of dependenciesOf(from)) {
+      const visible = lookupPaths(to, name).find((each) => copies.has(each));
+      if (visible !== undefined && copies.get(visible) === path) continue;
+      // A second version of a package goes below the package that needs it.
+      const place = join(visible === undefined ? target : to, 'node_modules', name);
+      copies.set(place, path);
+      copy(path, place, /^node_modules$/);
+    }
+  }
+}
+
+/** The names and real paths of a package's installed dependencies. */
+function dependenciesOf(directory: string): readonly (readonly [string, string])[] {
+  const manifest = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
+  return Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies }).flatMap(
+    (name) => {
+      const path = lookupPaths(directory, name).find((each) => existsSync(each));
+      return path === undefined ? [] : [[name, realpathSync(path)] as const];
+    },
+  );
+}
+
+/** Where Node.js looks for a package, in order. */
+function lookupPaths(directory: string, name: string): readonly string[] {
+  const above = dirname(directory) === directory ? [] : lookupPaths(dirname(directory), name);
+  return [join(directory, 'node_modules', name), ...above];
+}
+
+/** Copies a file or a tree, readable by all and writable only by its new owner. */
+function copy(from: string, to: string, skipped?: RegExp): void {
+  const status = statSync(from, { throwIfNoEntry: false });
+  if (status?.isDirectory()) {
+    for (const name of readdirSync(from)) {
+      if (!skipped?.test(name)) copy(join(from, name), join(to, name), skipped);
+    }
+  } else if (status?.isFile()) {
+    makeDirectory(dirname(to));
+    copyFileSync(from, to);
+    chmodSync(to, status.mode & 0o100 ? 0o755 : 0o644);
+  }
+}

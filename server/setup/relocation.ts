@@ -1,0 +1,126 @@
+// Plans where a node's files live once it is a service. Files with relative paths, and files that
+// the service cannot see, go to its state directory; the others stay where the operator put them.
+// Invariant: planning changes nothing, and fails if a file would be overwritten.
+
+import { createHash } from 'node:crypto';
+import {
+  chmodSync,
+  closeSync,
+  copyFileSync,
+  existsSync,
+  fsyncSync,
+  openSync,
+  readSync,
+  statSync,
+} from 'node:fs';
+import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { type Change, withSettings } from '../../io/config/edit.ts';
+import { type FileSetting, fileSettings } from '../../io/config/file-settings.ts';
+import type { LoadedConfig } from '../../io/config/index.ts';
+import { indexToml } from '../../io/config/locate.ts';
+import { OperatorError } from '../../io/operator-error.ts';
+import { dropPending, pendingPath, settle } from '../ca/durable-files.ts';
+import { votesFile } from '../issuance-log/vote-file.ts';
+import { isHidden, isWithin, makeDirectory, type System, servicePaths } from './system.ts';
+
+export interface Move {
+  readonly from: string;
+  readonly to: string;
+  /** Other programs may need an input, such as a TLS certificate, so its original stays. */
+  readonly keepsOriginal: boolean;
+}
+
+export interface Relocation {
+  /** The config file with absolute paths, so that commands work in any directory. */
+  readonly text: string;
+  readonly moves: readonly Move[];
+  /** The settings whose files stay outside the state directory, with absolute paths. */
+  readonly outside: readonly FileSetting[];
+}
+
+/** `directory` is the one in which the node has run so far. */
+export function planRelocation(
+  system: System,
+  loaded: LoadedConfig,
+  directory: string,
+): Relocation {
+  const { state } = servicePaths(system);
+  const written = indexToml(loaded.text);
+  const changes: Change[] = [];
+  const moves = new Map<string, Move>();
+  const outside: FileSetting[] = [];
+  for (const setting of fileSettings(loaded.config)) {
+    const { path, file, use } = setting;
+    const from = resolve(directory, file);
+    const stays = isWithin(state, from) || (isAbsolute(file) && !isHidden(system, from));
+    const below = isWithin(directory, from) ? relative(directory, from) : join('imported', from);
+    const to = stays ? from : join(state, below);
+    if (!isWithin(state, to)) outside.push({ ...setting, file: to });
+    // The root's files follow the other two unless they are set.
+    const isDerived = String(path.at(-1)).startsWith('root_') && written.find(path) === undefined;
+    const isDatabase = path.join('.') === 'database.url';
+    if (to !== file && !isDerived) changes.push([path, isDatabase ? `sqlite://${to}` : to]);
+    if (stays) continue;
+    const targets = withCompanions(setting, to);
+    for (const [index, source] of withCompanions(setting, from).entries()) {
+      const move = { from: source, to: targets[index]!, keepsOriginal: use === 'input' };
+      requireRoom(move, setting);
+      if (statSync(source, { throwIfNoEntry: false })?.isFile()) moves.set(source, move);
+    }
+  }
+  return { text: withSettings(loaded.text, changes), moves: [...moves.values()], outside };
+}
+
+/** Durably copies the files to their new places. The originals stay until the service is whole. */
+export function copyFiles(moves: readonly Move[]): void {
+  for (const { from, to } of moves) {
+    makeDirectory(dirname(to), 0o700);
+    dropPending(to);
+    copyFileSync(from, pendingPath(to));
+    chmodSync(pendingPath(to), 0o600);
+    const handle = openSync(pendingPath(to), 'r+');
+    try {
+      fsyncSync(handle);
+    } finally {
+      closeSync(handle);
+    }
+    settle(to);
+  }
+}
+
+/** The file, and those that the server keeps next to it without a setting. */
+function withCompanions({ path, use }: FileSetting, file: string): readonly string[] {
+  if (use !== 'state') return [file];
+  // After a crash, the write-ahead log holds the latest commits.
+  if (path[0] === 'database') return [file, `${file}-wal`];
+  if (path.at(-1) !== 'key_file') return [file];
+  return [file, join(dirname(file), 'log-key.pem'), votesFile(dirname(file))];
+}
+
+function requireRoom({ from, to }: Move, { path, use }: FileSetting): void {
+  if (use === 'input' && !existsSync(from)) {
+    throw new OperatorError(`${path.join('.')} refers to ${from}, which does not exist`);
+  }
+  if (!statSync(to, { throwIfNoEntry: false })?.isFile()) return;
+  // An interrupted installation can be repeated.
+  if (existsSync(from) && digestOf(from) === digestOf(to)) return;
+  throw new OperatorError(
+    `${to} already exists and belongs to another installation; move it away first`,
+  );
+}
+
+function digestOf(file: string): string {
+  const [digest, buffer, handle] = [
+    createHash('sha256'),
+    Buffer.alloc(1 << 20),
+    openSync(file, 'r'),
+  ];
+  try {
+    for (let length = readSync(handle, buffer); length > 0; length = readSync(handle, buffer)) {
+      digest.update(buffer.subarray(0, length));
+    }
+    return digest.digest('hex');
+  } finally {
+    closeSync(handle);
+  }
+}

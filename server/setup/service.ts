@@ -1,0 +1,223 @@
+// Installs a node as a systemd service: its user, program, config file, data and unit.
+// Invariant: another installation is never overwritten, and the node's original files are deleted
+// only after the service has durable copies and its user has passed `akamu config check`.
+
+import { chmodSync, existsSync, lstatSync, renameSync, rmSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import type { FileSetting } from '../../io/config/file-settings.ts';
+import { type Config, type LoadedConfig, parseListenAddress } from '../../io/config/index.ts';
+import { OperatorError } from '../../io/operator-error.ts';
+import { shellWord } from '../../io/printable.ts';
+import {
+  dropPending,
+  pendingPath,
+  readIfPresent,
+  settle,
+  writePending,
+} from '../ca/durable-files.ts';
+import { requireFree } from '../http/listeners.ts';
+import { installProgram, MAIN, type Program } from './program.ts';
+import { copyFiles, type Move, planRelocation } from './relocation.ts';
+import {
+  isWithin,
+  makeDirectory,
+  mustRun,
+  runAsService,
+  SERVICE_USER,
+  type System,
+  servicePaths,
+} from './system.ts';
+import { MARKER, unitText } from './unit.ts';
+
+export interface Installation {
+  readonly loaded: LoadedConfig & { readonly file: string };
+  /** Replace a unit that this command did not write. */
+  readonly isForced: boolean;
+  /** Reports each step once it is done. */
+  readonly tell: (line: string) => void;
+}
+
+const OWNER = `${SERVICE_USER}:${SERVICE_USER}`;
+
+export async function installService(system: System, installation: Installation): Promise<void> {
+  const { loaded, tell } = installation;
+  const paths = servicePaths(system);
+  const isInPlace = resolve(loaded.file) === paths.config;
+  const plan = planRelocation(system, loaded, isInPlace ? paths.state : process.cwd());
+  requireRoom(system, installation, isInPlace ? undefined : plan.text);
+  if (!isInPlace || plan.moves.some((move) => !move.keepsOriginal)) {
+    await requireStopped(loaded.config);
+  }
+
+  if (createUser(system)) tell(`created the user ${SERVICE_USER}`);
+  const writable = grantAccess(system, plan.outside, loaded.config);
+  const program = installProgram(system);
+  for (const part of ['node', 'package'] as const) {
+    if (program[part] !== system[part]) tell(`copied ${system[part]} to ${program[part]}`);
+  }
+  makeDirectory(paths.state);
+  chmodSync(paths.state, 0o700);
+  copyFiles(plan.moves);
+  mustRun(system, 'chown', '-R', '-h', OWNER, paths.state);
+  try {
+    installConfig(system, program, plan.text, loaded.config);
+  } catch (error) {
+    // The node may go on in its old place, and stale copies would block the next attempt.
+    for (const { to } of plan.moves) rmSync(to, { force: true });
+    throw error;
+  }
+  tell(`wrote ${paths.config}`);
+  install(paths.unit, unitText(program, writable), 0o644);
+  tell(`wrote ${paths.unit}`);
+  if (installCommand(system, program)) tell(`wrote ${paths.command}`);
+  retire(isInPlace ? undefined : loaded.file, plan.moves, tell);
+  // This is how sd_booted(3) detects systemd.
+  if (existsSync(join(system.root, 'run/systemd/system'))) {
+    mustRun(system, 'systemctl', 'daemon-reload');
+  } else tell('systemd is not running here, so the unit was not loaded');
+}
+
+/** `text`: the config file to install; undefined if it is in place already. */
+function requireRoom(system: System, { loaded, isForced }: Installation, text?: string): void {
+  const { config, unit } = servicePaths(system);
+  if (text !== undefined && existsSync(config) && readIfPresent(config) !== bytesOf(text)) {
+    throw new OperatorError(
+      `${config} already exists, and ${loaded.file} would replace it; to update that ` +
+        `installation, run: akamu service install --config ${config}`,
+    );
+  }
+  if (isForced || (readIfPresent(unit) ?? MARKER).startsWith(MARKER)) return;
+  throw new OperatorError(`${unit} was not written by this command; use --force to replace it`);
+}
+
+/** A running node would keep writing to the database that is being moved. */
+async function requireStopped(config: Config): Promise<void> {
+  // Only TCP listeners are tried: the directory of a socket may not exist before the service does.
+  const tcp = (text: string) => (parseListenAddress(text)?.kind === 'tcp' ? text : '127.0.0.1:0');
+  const admin = { ...config.admin, listenAddr: tcp(config.admin.listenAddr) };
+  const caListenAddr = config.caListenAddr && tcp(config.caListenAddr);
+  try {
+    await requireFree({ ...config, listenAddr: tcp(config.listenAddr), caListenAddr, admin });
+  } catch (error) {
+    throw new OperatorError(`${(error as Error).message}\nif this node is running, stop it first`);
+  }
+}
+
+/** Returns whether the user is new. */
+function createUser(system: System): boolean {
+  const exists = (table: string) => system.run('getent', table, SERVICE_USER) === undefined;
+  if (!exists('group')) mustRun(system, 'groupadd', '--system', SERVICE_USER);
+  if (exists('passwd')) return false;
+  const home = ['--home-dir', servicePaths(system).state, '--no-create-home'];
+  const rest = ['--gid', SERVICE_USER, '--shell', '/usr/sbin/nologin', SERVICE_USER];
+  mustRun(system, 'useradd', '--system', ...home, ...rest);
+  return true;
+}
+
+/**
+ * Checks the files that stay outside the state directory, and returns the directories that the
+ * service writes to. Other programs may share them, so only new directories are handed over.
+ */
+function grantAccess(
+  system: System,
+  outside: readonly FileSetting[],
+  { listenAddr, admin }: Config,
+): readonly string[] {
+  const writable = new Set<string>();
+  const needs: [test: '-r' | '-w', path: string][] = [];
+  for (const { path, file, use } of outside) {
+    // The root key may be offline, or out of the service's reach on purpose.
+    if (path.at(-1) === 'root_key_file' || isCredential(file)) continue;
+    const isWritten = use === 'output' || (use === 'state' && /^(?:database|mtc)/.test(`${path}`));
+    const isThere = existsSync(file);
+    if (isThere || use === 'input')
+      needs.push([isWritten && path[0] !== 'mtc' ? '-w' : '-r', file]);
+    const isCreated = use === 'state' && !isThere && path.at(-1) !== 'root_cert_file';
+    if (isWritten || isCreated) writable.add(path.at(-1) === 'record_dir' ? file : dirname(file));
+  }
+  for (const socket of [listenAddr, admin.listenAddr].map(parseListenAddress)) {
+    const isOutside = socket?.kind === 'unix' && !isWithin('/run/akamu', socket.path);
+    if (isOutside) writable.add(dirname(socket.path));
+  }
+  for (const directory of writable) {
+    needs.push(['-w', directory]);
+    if (existsSync(directory)) continue;
+    makeDirectory(directory);
+    chmodSync(directory, 0o750);
+    mustRun(system, 'chown', OWNER, directory);
+  }
+  const denied = needs.filter((need) => runAsService(system, 'test', ...need) !== undefined);
+  if (denied.length === 0) return [...writable];
+  const lines = denied.map(([test, path]) => `  ${test === '-r' ? 'read' : 'write to'} ${path}`);
+  throw new OperatorError(
+    `the user ${SERVICE_USER} cannot:\n${lines.join('\n')}\n` +
+      'grant it access with chown or chmod, then run this command again',
+  );
+}
+
+/** The service can read its config file but not change it. */
+function installConfig(system: System, program: Program, text: string, config: Config): void {
+  const { config: file } = servicePaths(system);
+  makeDirectory(dirname(file));
+  chmodSync(dirname(file), 0o750);
+  dropPending(file);
+  writePending({ path: file, content: bytesOf(text), mode: 0o600 });
+  try {
+    chmodSync(pendingPath(file), 0o640);
+    mustRun(system, 'chown', `root:${SERVICE_USER}`, dirname(file), pendingPath(file));
+    // Variables and systemd's credentials exist only while the service runs.
+    const needsService = config.externalSecrets.some(({ source }) => {
+      return 'env' in source || isCredential(source.file);
+    });
+    const check = [join(program.package, MAIN), 'config', 'check', '--config', pendingPath(file)];
+    const failure = needsService ? undefined : runAsService(system, program.node, ...check);
+    if (failure !== undefined) throw new OperatorError(`the service would not start:\n${failure}`);
+    settle(file);
+  } finally {
+    dropPending(file);
+  }
+}
+
+/** Puts `akamu` on the PATH, unless a package manager has. Returns whether it did. */
+function installCommand(system: System, program: Program): boolean {
+  const { command } = servicePaths(system);
+  const present = lstatSync(command, { throwIfNoEntry: false });
+  const isOurs = present?.isFile() === true && readIfPresent(command)!.includes(MARKER);
+  if (!isOurs && (present || existsSync(join(system.root, 'usr/bin/akamu')))) return false;
+  const words = [program.node, join(program.package, MAIN)].map(shellWord).join(' ');
+  install(command, `#!/bin/sh\n${MARKER}\nexec ${words} "$@"\n`, 0o755);
+  return true;
+}
+
+/** A second copy of the database could be started by mistake, with the same node identity. */
+function retire(
+  config: string | undefined,
+  moves: readonly Move[],
+  tell: Installation['tell'],
+): void {
+  if (config !== undefined) {
+    renameSync(config, `${config}.installed`);
+    tell(`renamed ${config} to ${config}.installed, which you can delete`);
+  }
+  for (const { from, to, keepsOriginal } of moves) {
+    if (!keepsOriginal) rmSync(from);
+    tell(`${keepsOriginal ? 'copied' : 'moved'} ${from} to ${to}`);
+  }
+}
+
+function install(path: string, text: string, mode: number): void {
+  makeDirectory(dirname(path));
+  dropPending(path);
+  writePending({ path, content: bytesOf(text), mode });
+  chmodSync(pendingPath(path), mode);
+  settle(path);
+}
+
+function isCredential(file: string): boolean {
+  return isWithin('/run/credentials', file);
+}
+
+/** UTF-8, as one character for each byte. */
+function bytesOf(text: string): string {
+  return Buffer.from(text).toString('latin1');
+}

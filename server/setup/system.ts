@@ -1,0 +1,80 @@
+// The parts of the host that `akamu service install` touches, behind an interface so that tests
+// can use a scratch directory. Invariant: programs run without a shell, and with a timeout.
+
+import { spawnSync } from 'node:child_process';
+import { chmodSync, existsSync, mkdirSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { OperatorError } from '../../io/operator-error.ts';
+
+export interface System {
+  /** The directory that holds /etc, /usr and /var. */
+  readonly root: string;
+  /** The running Node.js binary, and the directory of the running Akamu package. */
+  readonly node: string;
+  readonly package: string;
+  /** Runs a program. Returns its error output if it fails, otherwise undefined. */
+  readonly run: (program: string, ...args: readonly string[]) => string | undefined;
+}
+
+export const SERVICE_USER = 'akamu';
+
+const TIMEOUT_MS = 60_000;
+/** `su` without a dash leaves these out of PATH. */
+const ADMIN_PATH = '/usr/sbin:/usr/bin:/sbin:/bin';
+/** The unit's ProtectHome and PrivateTmp hide these directories from the service. */
+const HIDDEN = ['home', 'root', 'run/user', 'tmp', 'var/tmp'];
+
+export function thisSystem(): System {
+  const env = { ...process.env, PATH: `${ADMIN_PATH}:${process.env['PATH']}` };
+  return {
+    root: '/',
+    node: process.execPath,
+    package: resolve(fileURLToPath(new URL('../../..', import.meta.url))),
+    run: (program, ...args) => {
+      const how = { cwd: '/', env, encoding: 'utf8', timeout: TIMEOUT_MS } as const;
+      const { status, stderr, error } = spawnSync(program, args, how);
+      return status === 0 ? undefined : (error?.message ?? stderr.trim());
+    },
+  };
+}
+
+/** Where the service keeps its parts. */
+export function servicePaths({ root }: System): {
+  readonly [name in 'config' | 'state' | 'unit' | 'program' | 'command']: string;
+} {
+  return {
+    config: join(root, 'etc/akamu/akamu.toml'),
+    state: join(root, 'var/lib/akamu'),
+    unit: join(root, 'etc/systemd/system/akamu.service'),
+    program: join(root, 'usr/local/lib/akamu'),
+    command: join(root, 'usr/local/bin/akamu'),
+  };
+}
+
+export function isHidden({ root }: System, path: string): boolean {
+  return HIDDEN.some((directory) => isWithin(join(root, directory), path));
+}
+
+export function isWithin(directory: string, path: string): boolean {
+  return path === directory || path.startsWith(`${directory}/`);
+}
+
+/** Like `System.run`, but as the service's user. */
+export function runAsService(system: System, ...command: readonly string[]): string | undefined {
+  return system.run('runuser', '-u', SERVICE_USER, '--', ...command);
+}
+
+/** Like `System.run`, but throws an OperatorError on failure. */
+export function mustRun(system: System, program: string, ...args: readonly string[]): void {
+  const failure = system.run(program, ...args);
+  if (failure !== undefined) throw new OperatorError(`${program} failed: ${failure}`);
+}
+
+/** Creates a directory and its missing parents with this mode, whatever the umask. */
+export function makeDirectory(path: string, mode: number = 0o755): void {
+  if (existsSync(path)) return;
+  makeDirectory(dirname(path), mode);
+  mkdirSync(path);
+  chmodSync(path, mode);
+}
