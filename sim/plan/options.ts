@@ -72,6 +72,12 @@ export const OPTIONS = {
     swarm: [0, 0, 0, 0, 1],
     about: 'Require an EAB key for new accounts.',
   },
+  discovery: {
+    min: 0,
+    max: 1,
+    default: 0,
+    about: 'Nodes add members to their peers, as with [gossip] discovery.',
+  },
   rules: {
     min: 0,
     max: 1,

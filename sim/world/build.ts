@@ -124,7 +124,16 @@ export function createNode(machine: Machine, env: Environment, crypto: SimCrypto
     node: machine.id,
     replica: replicaAtStart(machine, env),
     ...(options.nodes > 1 && {
-      gossip: { self, peers, intervalMs, fanOut, page, digestKey, ...times },
+      gossip: {
+        self,
+        peers,
+        ...(options.discovery === 1 && { discovery: true }),
+        intervalMs,
+        fanOut,
+        page,
+        digestKey,
+        ...times,
+      },
     }),
     nonces: {
       issuer: issuerOf(machine.id),
