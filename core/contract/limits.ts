@@ -49,6 +49,8 @@ export const LIMITS = {
   loggedOrders: 4_096,
   /** Certificates issued in one step after the log is signed. Each takes a few milliseconds. */
   provenOrders: 256,
+  /** Entries per log batch. A batch also ends where its tile does. */
+  logBatchEntries: 256,
   /** Characters per log batch, so batches of large entries have fewer of them. */
   logBatchLength: 262_144,
   /** The pause between batches while there is a backlog. */

@@ -58,7 +58,7 @@ export function composed(
       while (taken.has(size + entries.length)) entries.push(nothing);
     }
     if (entries.length === most) break;
-    entries.push(text);
+    if (entries.push(text) >= LIMITS.logBatchEntries) break;
   }
   for (const name of idle) {
     backlog.remove(name);

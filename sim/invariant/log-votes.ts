@@ -1,8 +1,9 @@
 // Checks the invariants of Paxos on the acceptor state of each commit, long before a violation could
 // fork the issuance log.
 // Detects: a promise or an accepted ballot that goes back; a broken promise; two batches in one
-// ballot; a batch proposed before a majority has durably promised that very ballot; another batch
-// accepted or appended after one was chosen. Allows: state that is recovered after votes were lost.
+// ballot; a batch proposed before a majority has durably promised that very ballot, or one that
+// no such majority justifies; another batch accepted or appended after one was chosen.
+// Allows: state that is recovered after votes were lost.
 
 import { keyText } from '../../core/crdt/record.ts';
 import { votesKey } from '../../core/issuance-log/rows.ts';
@@ -13,13 +14,20 @@ import { batchesIn, batchText, LOG, votesIn, votesOn } from '../check/log-state.
 
 const MONOTONIC = 'a voter never takes back a promise or a vote';
 const PROMISED = 'a batch is proposed only after a majority has promised its ballot';
+const JUSTIFIED = 'a proposal repeats the latest vote that a majority of promises reports';
 const CHOSEN = 'one batch is chosen for each index';
 
 type Broken = readonly [promise: string, what: string];
 
+interface Vote {
+  readonly ballot: Ballot;
+  readonly batch: string;
+}
+
 /** One ballot at one index. Voters are node IDs. */
 interface Round {
-  readonly promisers: Set<string>;
+  /** With the vote that each had when it promised. */
+  readonly promisers: Map<string, Vote | undefined>;
   readonly acceptors: Set<string>;
   batch?: string;
 }
@@ -27,7 +35,7 @@ interface Round {
 /** The Paxos instance of one index. */
 interface Instance {
   readonly rounds: Map<string, Round>;
-  chosen?: { readonly ballot: Ballot; readonly batch: string } | undefined;
+  chosen?: Vote | undefined;
 }
 
 export function logVotes(): Checker {
@@ -84,18 +92,28 @@ function takenBack(before: Votes | undefined, now: Votes): Broken | undefined {
 /** Adds a voter's promise and vote to their rounds. */
 function count(instance: Instance, votes: Votes, voter: string): Broken | undefined {
   const { place, voters, promised, accepted } = votes;
-  if (promised !== null) roundOf(instance, promised).promisers.add(voter);
+  const promisers = promised && roundOf(instance, promised).promisers;
+  if (promisers && !promisers.has(voter)) {
+    const earlier = isLower(accepted?.ballot, promised) ? accepted : null;
+    promisers.set(voter, earlier ? { ...earlier, batch: batchText(earlier.batch) } : undefined);
+  }
   if (accepted === null) return undefined;
   const { ballot } = accepted;
   const [round, batch] = [roundOf(instance, ballot), batchText(accepted.batch)];
-  const isMajority = (ids: ReadonlySet<string>): boolean => {
+  const isMajority = (ids: Pick<ReadonlySet<string>, 'has'>): boolean => {
     return 2 * voters.filter((id) => ids.has(id)).length > voters.length;
   };
   const accepts = `accepts a batch at index ${place} in ballot ${text(ballot)}`;
   const isProposal = round.batch === undefined;
   round.batch ??= batch;
   if (isProposal && !isMajority(round.promisers)) {
-    return [PROMISED, `${accepts}, which only [${[...round.promisers]}] of [${voters}] promised`];
+    return [
+      PROMISED,
+      `${accepts}, which only [${[...round.promisers.keys()]}] of [${voters}] promised`,
+    ];
+  }
+  if (isProposal && !isMajority(supporters(round, batch))) {
+    return [JUSTIFIED, `${accepts}, although every majority of promises reports a later vote`];
   }
   if (round.batch !== batch) return [CHOSEN, `${accepts}, which has already proposed another`];
   const { chosen } = instance;
@@ -108,9 +126,19 @@ function count(instance: Instance, votes: Votes, voter: string): Broken | undefi
   return undefined;
 }
 
+/** The promisers that voted no later than the last one that voted for `batch`, or not at all. */
+function supporters({ promisers }: Round, batch: string): ReadonlySet<string> {
+  let latest: Ballot | undefined;
+  for (const vote of promisers.values()) {
+    if (vote?.batch === batch && isLower(latest, vote.ballot)) latest = vote.ballot;
+  }
+  const ids = [...promisers.keys()];
+  return new Set(ids.filter((id) => !isLower(latest, promisers.get(id)?.ballot)));
+}
+
 function roundOf({ rounds }: Instance, ballot: Ballot): Round {
   const name = text(ballot);
-  if (!rounds.has(name)) rounds.set(name, { promisers: new Set(), acceptors: new Set() });
+  if (!rounds.has(name)) rounds.set(name, { promisers: new Map(), acceptors: new Set() });
   return rounds.get(name)!;
 }
 

@@ -100,19 +100,25 @@ const TAKEOVERS: Focus = {
   },
 };
 
-/** The write slot expires during most faults, so two nodes often append at once. */
+/**
+ * A backlog in tiny batches keeps the writer busy, so faults hit it in the middle of a Paxos round.
+ * The write slot expires during most of them, and two nodes then append at once.
+ */
 const LOG_WRITERS: Focus = {
   name: 'duelling log writers',
   swarm: {
     ...CLUSTER,
     ...LIGHT,
-    flowsPerHour: [240],
+    flowsPerHour: [60, 240],
+    archive: [120, 260],
+    logBatchEntries: [1, 2],
+    pageRecords: [1000, 50],
     logSecs: [1, 2],
     older: [0],
     gossipIntervalMs: [1000],
     ownershipTtlSecs: [3, 5],
     delayUs: [20_000, 150_000],
-    partitionsPerHour: [120, 240],
+    partitionsPerHour: [240, 480],
     linkFaultsPerHour: [60, 240],
     pausesPerHour: [30, 120],
     crashesPerHour: [30, 120],

@@ -70,6 +70,7 @@ const VARIANTS = {
   logWalkMs: [60_000],
   loggedOrders: [2],
   provenOrders: [1],
+  logBatchEntries: [1, 3],
   logBatchLength: [4000],
   logPauseMs: [1, 1000],
   logRetryMs: [200, 5000],
