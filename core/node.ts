@@ -2,6 +2,7 @@
 
 import { lags } from './cluster/commands.ts';
 import type { Akamu, NodeOptions } from './contract/akamu.ts';
+import { type Drift, settingsDrift } from './gossip/settings-drift.ts';
 import { stoppedLog } from './issuance-log/status.ts';
 import { type Command, REGISTRY } from './modules.ts';
 import { Node as Runtime } from './runtime/node.ts';
@@ -26,6 +27,12 @@ export class Node extends Runtime<Akamu, Command> {
       options,
       options.nonces.boot.reduce((sum, byte) => (sum * 256 + byte) >>> 0, 0),
     );
+  }
+
+  /** The shared settings in which a member differs from this node. */
+  get settingsDrift(): readonly Drift[] {
+    const { gossip } = this.context;
+    return gossip === undefined ? [] : settingsDrift(gossip.membership);
   }
 
   get gauges(): Gauges {

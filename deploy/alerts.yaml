@@ -74,6 +74,14 @@ groups:
         annotations:
           summary: 'Replication lag: {{ $labels.instance }} is over 1,000 changes behind node {{ $labels.peer }}'
           description: 'Run `akamu cluster status`, and check the network between the nodes.'
+      - alert: AkamuSettingsDiffer
+        expr: 'akamu_gossip_peer_setting_differs == 1'
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.setting }} differs between {{ $labels.instance }} and node {{ $labels.peer }}'
+          description: 'Use the same value on every node, then reload or restart the changed nodes.'
       - alert: AkamuLogStandsStill
         expr: 'akamu_log_stands_still == 1'
         for: 10m

@@ -144,6 +144,11 @@ export const METRICS = {
     help: "How far the peer's clock is ahead of this node's, in whole seconds.",
     labels: { peer: 128 },
   },
+  akamu_gossip_peer_setting_differs: {
+    type: 'gauge',
+    help: "1 while the peer's value of a shared setting differs from this node's.",
+    labels: { peer: 128, setting: 128 },
+  },
   akamu_gossip_leases: {
     type: 'gauge',
     help: 'Orders and authorizations that a node has claimed and is working on.',
@@ -242,6 +247,8 @@ export interface Metrics {
   ) => void;
   /** Deletes every series that has this label with a value that is not in `values`. */
   readonly retain: (label: 'peer', values: Pick<ReadonlySet<string>, 'has'>) => void;
+  /** Deletes every series of a gauge. */
+  readonly clear: (name: NameOf<'gauge'>) => void;
   /** The exposition. It starts a new interval for the longest event loop delay. */
   readonly render: () => string;
 }
@@ -270,6 +277,7 @@ export function createMetrics(sample: () => ProcessSample = processSampler()): M
     },
     observe: (name, value, ...rest) => observe(registry.series(name, rest[0]), value),
     retain: (label, values) => registry.retain(label, values),
+    clear: (name) => registry.clear(name),
     render: () => {
       for (const [name, value] of Object.entries(sample())) {
         registry.series(name as MetricName, undefined).value = value;
@@ -340,6 +348,14 @@ class Registry {
         this.#known.clear();
       }
     }
+  }
+
+  clear(name: MetricName): void {
+    const all = this.#series.get(name)!;
+    if (all.size === 0) return;
+    all.clear();
+    for (const label of Object.keys(METRICS[name].labels)) this.#seen.delete(`${name} ${label}`);
+    this.#known.clear();
   }
 
   render(): string {

@@ -23,7 +23,7 @@ import { AuditFile } from './node/audit-file.ts';
 import { AuditLog } from './node/audit-log.ts';
 import { type CaFiles, openAuthorities, rememberAuthorities } from './node/authorities.ts';
 import { tellOfEnds } from './node/ca-watch.ts';
-import { advertisedUrl } from './node/cluster-options.ts';
+import { advertisedUrl, sharedFingerprints } from './node/cluster-options.ts';
 import { Engine } from './node/engine.ts';
 import type { ClusterOptions } from './node/join.ts';
 import { LiveConfig, type Reloaded } from './node/live-config.ts';
@@ -133,7 +133,9 @@ export class ServerNode {
 
   /** Rereads the configuration file. `by` names the operator who asked. */
   reload(by?: string): Reloaded {
-    return this.serviceManager.whileReloading(() => this.live.reload(by));
+    const reloaded = this.serviceManager.whileReloading(() => this.live.reload(by));
+    const settingsDrift = this.config.gossip && this.engine.settingsDrift;
+    return reloaded.ok && settingsDrift ? { ...reloaded, settingsDrift } : reloaded;
   }
 
   async close(): Promise<void> {
@@ -151,6 +153,7 @@ export class ServerNode {
     const policy = {
       ...policyOf(config, this.authorities, Date.now(), this.issuanceLog.policy),
       ...(roots && { attestation: attestationPolicy(roots, config.attestation) }),
+      ...(config.gossip && { fingerprints: sharedFingerprints(config, roots, this.defaultCa) }),
     };
     warnOfProfiles(config, issuingFrom(this.authorities, Date.now()), this.log);
     return policy;

@@ -95,6 +95,15 @@ export const ALERTS: readonly Alert[] = [
     fix: 'Run `akamu cluster status`, and check the network between the nodes.',
   },
   {
+    alert: 'AkamuSettingsDiffer',
+    expr: 'akamu_gossip_peer_setting_differs == 1',
+    for: '10m',
+    severity: 'warning',
+    summary:
+      '{{ $labels.setting }} differs between {{ $labels.instance }} and node {{ $labels.peer }}',
+    fix: 'Use the same value on every node, then reload or restart the changed nodes.',
+  },
+  {
     alert: 'AkamuLogStandsStill',
     expr: 'akamu_log_stands_still == 1',
     for: '10m',

@@ -8,10 +8,12 @@ import type { Draft } from '../crdt/record.ts';
 import { compareDay, type ReplicaState, vectorOf } from '../crdt/replica.ts';
 import type { VersionVector } from '../crdt/version-vector.ts';
 import { descriptorIn, type NodeDescriptor, readDescriptor } from '../gossip/descriptor.ts';
+import { replacedBy } from '../gossip/replacement.ts';
+import { allGates } from '../gossip/gates.ts';
 import type { Gossip } from '../gossip/gossip.ts';
 import { rejectionOf, storedDescriptor } from '../gossip/handshake.ts';
 import type { MembershipView } from '../gossip/membership.ts';
-import { replacedBy } from '../gossip/replacement.ts';
+import { settingsDrift } from '../gossip/settings-drift.ts';
 import { audit } from '../object/audit-trail.ts';
 import { done, refusal } from '../runtime/result.ts';
 import { callsOf } from './forwarding.ts';
@@ -52,6 +54,9 @@ export function clusterStatus(tx: Transaction, cluster: Gossip) {
     replaced: Object.fromEntries(
       [...membership.replaced].map(([node, { successor }]) => [node, successor]),
     ),
+    protocol: membership.announcements.own.protocol,
+    features: allGates(membership, state.isEstablished),
+    settingsDrift: settingsDrift(membership),
     leases: tx.node.leases!.size,
     redemptions: callsOf(tx.node).size,
   });
@@ -79,6 +84,7 @@ function memberStatus(
     node,
     url: membership.urlOf(node),
     status: 'member',
+    protocol: membership.announcements.of(node).protocol,
     /** Null if it has not responded since startup. */
     reachable,
     lastExchangeMs: answeredMonoMs === undefined ? null : tx.now.monoMs - answeredMonoMs,

@@ -17,6 +17,12 @@ export const cluster = {
     'may-rotate': inCluster(mayRotate),
     rotated: inCluster(announceRotation),
   },
+  jobs: {
+    'announce-settings': {
+      on: ['background', 'configure'],
+      run: (tx) => void tx.gossip({ kind: 'settings', settings: tx.policy.fingerprints ?? {} }),
+    },
+  },
   inputs: {
     relayed: receiveForwarded,
     unrelayed: receiveForwarded,

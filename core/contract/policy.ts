@@ -1,6 +1,7 @@
 // The configuration in the form that the core uses. The shell parses it and applies defaults.
 // Invariant: plain data, replaced as a whole when the configuration is reloaded.
 
+import type { Fingerprints } from '../gossip/announcements.ts';
 import type { AttestationPolicy } from './attestation.ts';
 import type { LogPolicy } from './log.ts';
 import type { NameConstraints } from './name-constraints.ts';
@@ -81,6 +82,8 @@ export interface Policy {
   readonly profiles?: ReadonlyMap<string, Profile>;
   /** Name policy and rate limits. If absent, only the CAs' own constraints apply. */
   readonly rules?: OrderRules;
+  /** The settings that every node of a cluster must share. */
+  readonly fingerprints?: Fingerprints;
 }
 
 /** The CA that issues if no profile selects another. */

@@ -236,10 +236,9 @@ function nullOr<T>(json: unknown, read: (json: unknown) => T): T | null {
   return json === null ? null : read(json);
 }
 
-/** The members of an object that must have exactly these names, in any order. */
+/** The members of an object that must have these names. Others, from a newer node, are ignored. */
 function membersOf(json: unknown, names: readonly string[]): { readonly [name: string]: unknown } {
   if (typeof json !== 'object' || json === null) throw new Malformed();
-  if (Object.keys(json).length !== names.length) throw new Malformed();
   for (const name of names) if (!Object.hasOwn(json, name)) throw new Malformed();
   return json as { readonly [name: string]: unknown };
 }

@@ -31,6 +31,11 @@ export interface Field<T = unknown> {
   readonly retired?: readonly string[];
 }
 
+export interface RankedField<T> extends Field<T> {
+  /** The form in which to write a value. */
+  readonly stored: (value: T) => string;
+}
+
 type FieldTable = { readonly [name: string]: Field };
 
 export interface KindSpec<F extends FieldTable = FieldTable, R extends keyof F = keyof F> {
@@ -77,11 +82,26 @@ export const field = {
   first: <T = Json>(shape?: Shape<T>) => register(LATTICES.first, shape),
   /** A last-writer-wins register. */
   last: <T = Json>(shape?: Shape<T>) => register(LATTICES.last, shape),
-  /** A status that only moves towards the last of these values. */
+  /**
+   * A status that only moves up in rank (0 to 999). Leave gaps: a later version may add values, and
+   * this one reads each of those as the nearest value below it, or else as the lowest.
+   */
+  ranked: <T extends string>(ranks: { readonly [value in T]: number }): RankedField<T> => {
+    const stored = (value: T): string => `${String(ranks[value]).padStart(3, '0')}:${value}`;
+    const names = (Object.keys(ranks) as T[]).sort((a, b) => ranks[a] - ranks[b]);
+    const values = names.map(stored);
+    assert(values.length > 0 && values.every(LATTICES.ranked.validate), 'ranks are 0 to 999');
+    assert(new Set(Object.values(ranks)).size === names.length, 'each value has its own rank');
+    const read = (json: Json): T => {
+      return names.findLast((name) => LATTICES.ranked.leq(stored(name), json)) ?? names[0]!;
+    };
+    return { lattice: LATTICES.ranked, read, maxSize: 0, values, stored };
+  },
+  /** A released status, stored without its rank. It only moves towards the last of these values. */
   status: <T extends string>(...values: readonly T[]) =>
     ({ ...plain<T>(LATTICES.status(values)), values }) as Field<T>,
   /**
-   * A status that some release does not know. That release keeps the greater text, so `values` must
+   * A released status that an earlier release does not know. That release keeps the greater text, so `values` must
    * be in alphabetical order. `retired` values rank above them, and are accepted but never written.
    */
   laterStatus: <T extends string>(values: readonly T[], ...retired: readonly T[]) => {

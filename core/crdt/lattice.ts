@@ -43,9 +43,12 @@ export const UNKNOWN_BOUNDS = { size: 16_384, depth: 16 } as const;
 /** A larger set keeps only this many of its smallest members, which is still a lattice. */
 export const MAX_SET_MEMBERS = 256;
 
+const RANKED = /^[0-9]{3}:[a-z][a-z0-9-]{0,39}$/;
+
 /** All the lattices that exist. */
 export const LATTICES: {
   readonly status: (values: readonly string[]) => Lattice;
+  readonly ranked: Lattice;
   readonly max: Lattice;
   readonly first: Lattice;
   readonly last: Lattice;
@@ -59,6 +62,11 @@ export const LATTICES: {
       (json): json is Json => typeof json === 'string' && values.includes(json),
       (a, b) => values.indexOf(a as string) - values.indexOf(b as string),
     ),
+  /**
+   * An ordered enum whose values carry their rank, as in `020:processing`. The greatest text wins,
+   * which is also how `opaque` merges it, so a node need not know the value or even the field.
+   */
+  ranked: chain((json): json is Json => typeof json === 'string' && RANKED.test(json), compareJson),
   /** The greatest integer. */
   max: chain(isCount, (a, b) => (a as number) - (b as number)),
   /** The least (at, canonical value). */

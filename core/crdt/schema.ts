@@ -2,7 +2,7 @@
 // replication learns anything about the application.
 // Invariant: unknown kinds and fields are accepted within bounds and merged by their form, so an
 // older node stores and forwards what a newer one writes. A new status must therefore be declared
-// with `field.laterStatus`.
+// with `field.ranked`.
 
 import { assert } from '../lib/assert.ts';
 import { compareText } from './canonical.ts';

@@ -10,6 +10,7 @@ import type { VersionVector } from '../crdt/version-vector.ts';
 import type { Json } from '../lib/json.ts';
 import type { LogEffect, MarkEffect } from '../lib/log.ts';
 import type { Now } from '../lib/time.ts';
+import type { Fingerprints } from './announcements.ts';
 import type { NodeDescriptor } from './descriptor.ts';
 
 /** The node at one instant. */
@@ -106,6 +107,8 @@ export type StoreInput =
   | { readonly kind: 'announce' | 'establish' | 'scrub' | 'adopt-orphans' }
   | { readonly kind: 'reinstate'; readonly node: string }
   | { readonly kind: 'replace'; readonly node: string; readonly successor: string }
+  | { readonly kind: 'publish' }
+  | { readonly kind: 'retract'; readonly peer: string; readonly protocol: number }
   | { readonly kind: 'register'; readonly descriptor: NodeDescriptor }
   | {
       readonly kind: 'rotate';
@@ -127,6 +130,7 @@ export type MemoryInput =
   /** `flush` follows every step of the node, and returns what has become due. */
   | { readonly kind: 'tick' | 'flush' | 'members-loaded' }
   | { readonly kind: 'configure'; readonly peers: readonly string[] }
+  | { readonly kind: 'settings'; readonly settings: Fingerprints }
   | { readonly kind: 'committed'; readonly records: readonly Record[]; readonly isMerge: boolean }
   | {
       readonly kind: 'synced';
@@ -194,6 +198,8 @@ export interface SyncResult {
   readonly origin?: string | undefined;
   /** The peer has records for us that have to wait for a later round. */
   readonly isDeferred?: boolean;
+  /** The version that it speaks, if the message could show that. */
+  readonly protocol?: number;
   /** Set if a delta was merged. */
   readonly gain?: {
     /** The kind of each record that was new here. */

@@ -37,6 +37,8 @@ export const NODE = kind('node', {
     status: field.status('member', 'removed'),
     /** No longer written, but older nodes know it. */
     incarnation: field.max,
+    /** See announcements.ts. */
+    announcement: field.opaque(),
   },
   isUrgent: true,
 });

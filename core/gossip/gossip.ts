@@ -41,6 +41,7 @@ import { Maintenance } from './maintenance.ts';
 import { Membership, type MembershipOptions, type MembershipView } from './membership.ts';
 import { Peers } from './peers.ts';
 import { reinstate, replace } from './replacement.ts';
+import { protocolNames } from './protocol.ts';
 import { type RoundOptions, Rounds } from './rounds.ts';
 import {
   answerRequest,
@@ -50,6 +51,7 @@ import {
   type Sessions,
   startSync,
 } from './session.ts';
+import { DriftLog } from './settings-drift.ts';
 import { VectorCodecs } from './vector-codec.ts';
 
 /** `peers` are URLs. */
@@ -85,6 +87,7 @@ export class Gossip {
   readonly #votes: ClockVotes;
   /** Peers whose first sync is complete but not logged yet. */
   readonly #firstContacts = new Set<string>();
+  readonly #driftLog = new DriftLog();
   #quietFromMs = 0;
   #hasServed = false;
   /** Log lines that the next `flush` returns. */
@@ -103,7 +106,7 @@ export class Gossip {
     this.#sessions = {
       ...{ hash, validator, sha256, membership, fanOut, limits: page },
       bulkLimits: (wallMs) => (wallMs < this.#quietFromMs ? page : bulkPage),
-      codecs: new VectorCodecs(),
+      codecs: new VectorCodecs(protocolNames(membership.announcements.own.protocol)),
       conflicts: new Conflicts(),
     };
   }
@@ -156,6 +159,9 @@ export class Gossip {
         break;
       case 'configure':
         this.#membership.configure(input.peers);
+        break;
+      case 'settings':
+        this.#membership.announcements.configure(input.settings);
         break;
       case 'members-loaded':
         this.#membership.markLoaded();
@@ -214,6 +220,12 @@ export class Gossip {
         return;
       case 'announce':
         announce(store, out, membership.self);
+        return;
+      case 'publish':
+        membership.announcements.publish(store, out);
+        return;
+      case 'retract':
+        membership.announcements.retract(store, out, input.peer, input.protocol);
         return;
       case 'register':
         register(store, out, input.descriptor);
@@ -337,6 +349,9 @@ export class Gossip {
         input: { kind: 'sync', peer, url, seen: null, reason: 'removal' },
       });
     }
+    this.#driftLog.update(membership, out);
+    if (membership.isLoaded && membership.announcements.takeDue(monoMs))
+      out.push({ kind: 'queue', input: { kind: 'publish' } });
     this.#peers.startBarrier(monoMs, out);
     const ended = this.#peers.barrier.takeEnded(monoMs);
     if (ended === undefined) return;

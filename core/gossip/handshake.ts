@@ -40,6 +40,7 @@ export function loadMembers(
     return;
   }
   announce(store, out, membership.self);
+  membership.announcements.publish(store, out);
   out.afterCommit({ kind: 'members-loaded' });
 }
 

@@ -8,6 +8,7 @@ import type { Record } from '../crdt/record.ts';
 import { assert } from '../lib/assert.ts';
 import { toHex } from '../lib/bytes.ts';
 import { LIMITS } from '../lib/limits.ts';
+import { Announcements } from './announcements.ts';
 import type { GossipEffect } from './contract.ts';
 import {
   descriptorIn,
@@ -17,6 +18,7 @@ import {
   sameKeys,
 } from './descriptor.ts';
 import { Discovery } from './discovery.ts';
+import { PROTOCOL } from './protocol.ts';
 import { RemovalNotices } from './removal-notices.ts';
 import { replacedBy } from './replacement.ts';
 import { Rounds } from './rounds.ts';
@@ -29,6 +31,8 @@ export interface MembershipOptions {
   /** Treat the URL of every member as configured. */
   readonly discovery?: boolean;
   readonly intervalMs: number;
+  /** Tests and the simulator set it to stand in for another release. */
+  readonly protocol?: number;
   /** Whether a descriptor's ID matches its certificate. Absent if the host checks that. */
   readonly isGenuine?: (descriptor: NodeDescriptor) => boolean;
 }
@@ -70,12 +74,13 @@ export type MembershipView = Pick<
   | 'withIssuer'
   | 'hasRoomFor'
   | 'isGenuine'
->;
+> & { readonly announcements: Pick<Announcements, 'own' | 'of' | 'revision'> };
 
 export class Membership {
   #self: NodeDescriptor;
   /** Schedules handshakes with configured URLs. */
   readonly handshakes: Rounds;
+  readonly announcements: Announcements;
   readonly removalNotices: RemovalNotices = new RemovalNotices();
   readonly #isGenuine: (descriptor: NodeDescriptor) => boolean;
   readonly #discovery: Discovery | undefined;
@@ -102,6 +107,11 @@ export class Membership {
     const { peers, intervalMs } = options;
     this.#discovery = options.discovery ? new Discovery(peers) : undefined;
     this.handshakes = new Rounds({ peers, intervalMs, fanOut: 0 }, seed);
+    this.announcements = new Announcements(
+      options.self.node,
+      options.protocol ?? PROTOCOL,
+      intervalMs,
+    );
   }
 
   get self(): NodeDescriptor {
@@ -192,6 +202,7 @@ export class Membership {
 
   /** Applies the current version of a `node` record. */
   observe(record: Record): void {
+    this.announcements.observe(record);
     const { id, fields } = record;
     const descriptor = descriptorIn(record);
     if (id === this.self.node) {

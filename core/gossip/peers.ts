@@ -77,7 +77,9 @@ export class Peers {
     monoMs: number,
     out: Effects,
   ): void {
-    const { followUp, seen, agrees, origin } = result;
+    const { followUp, seen, agrees, origin, protocol } = result;
+    if (this.#membership.announcements.isDowngrade(peer, protocol))
+      out.push({ kind: 'queue', input: { kind: 'retract', peer, protocol } });
     if (followUp !== 'reject') this.#rounds.heard(peer, monoMs, seen);
     if (followUp === 'reject' || followUp === 'lost') {
       if (isResponse) this.failed(peer, monoMs, followUp === 'reject');

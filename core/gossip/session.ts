@@ -18,6 +18,7 @@ import type { Json } from '../lib/json.ts';
 import type { Store, Sync, SyncResult } from './contract.ts';
 import type { Effects } from './effects.ts';
 import { type Merger, mergeDelta } from './merge.ts';
+import { protocolIn, protocolOfRequest, withProtocol } from './protocol.ts';
 import { IN_FULL, type VectorCodecs, wantsInFull } from './vector-codec.ts';
 import { viewOf } from './view.ts';
 
@@ -101,13 +102,15 @@ export function answerRequest(
   const delta = serve(store.snapshot, viewOf(store), served, limits);
   if (request.cursor?.boot === store.snapshot.boot && delta.since === null)
     out.mark('a cursor was invalidated');
-  const reply = encodeDelta(delta, codec.encoder(sessions.sha256, decoder.named));
+  const protocol = protocolOfRequest(json);
+  const encoded = encodeDelta(delta, codec.encoder(sessions.sha256, decoder.named));
+  const reply = withProtocol(encoded, sessions.membership.announcements.own.protocol, protocol);
   // A passive node starts no rounds, so it repairs itself when it is called.
   const needsRepair = sessions.membership.isPassive && store.replica.pulls.get(peer)?.everything;
   const isBehind = needsRepair || !coversAll(vectorOf(store.replica), request.vector);
   const followUp = isBehind && piggyback === undefined ? 'again' : 'rest';
   const { vector: seen, clockMs, origin } = request;
-  return { followUp, seen, clockMs, origin: origin ?? undefined, reply };
+  return { followUp, seen, clockMs, origin: origin ?? undefined, protocol, reply };
 }
 
 /** Merges the delta that a peer responded with. */
@@ -135,7 +138,7 @@ export function receiveResponse(
   if (delta.scan !== null && store.snapshot !== store.replica && !store.forgetRows()) {
     return { followUp: 'rest', isDeferred: true, seen: undefined, clockMs: delta.clockMs };
   }
-  return mergeDelta(store, out, sessions, peer, delta);
+  return { ...mergeDelta(store, out, sessions, peer, delta), protocol: protocolIn(json) };
 }
 
 function pushFor(store: Store, { limits }: Sessions, vector: VersionVector): Delta {

@@ -82,10 +82,18 @@ export class VectorCodec {
   /** By name, least recently used first. */
   readonly #known = new Map<string, Known>();
   readonly #find: (name: string) => VersionVector | undefined;
+  readonly #extraNames: readonly string[];
   #losses = 0;
 
-  /** `find` looks a vector up in the other peers' caches, so that only one copy is kept. */
-  constructor(find: (name: string) => VersionVector | undefined = () => undefined) {
+  /**
+   * `find` looks a vector up in the other peers' caches, so that only one copy is kept. Every
+   * request also lists `extraNames`: see protocol.ts.
+   */
+  constructor(
+    find: (name: string) => VersionVector | undefined = () => undefined,
+    extraNames: readonly string[] = [],
+  ) {
+    this.#extraNames = extraNames;
     this.#find = find;
   }
 
@@ -93,7 +101,7 @@ export class VectorCodec {
   encoder(sha256: Sha256, names?: ReadonlySet<string>): VectorEncoder {
     const isUsable = (name: string, { isShared }: Known): boolean => names?.has(name) ?? isShared;
     const say = (vector: VersionVector): Json => this.#say(vector, sha256, isUsable);
-    return { say, knows: [...this.#known.keys()] };
+    return { say, knows: [...this.#known.keys(), ...this.#extraNames] };
   }
 
   decoder(sha256: Sha256): Listener {
@@ -196,11 +204,16 @@ export class VectorCodec {
 /** One codec for each peer. */
 export class VectorCodecs {
   readonly #peers = new Map<string, VectorCodec>();
+  readonly #extraNames: readonly string[];
+
+  constructor(extraNames: readonly string[] = []) {
+    this.#extraNames = extraNames;
+  }
 
   of(peer: string): VectorCodec {
     let vocabulary = this.#peers.get(peer);
     if (vocabulary === undefined) {
-      vocabulary = new VectorCodec((name) => this.#find(name));
+      vocabulary = new VectorCodec((name) => this.#find(name), this.#extraNames);
       this.#peers.set(peer, vocabulary);
       if (this.#peers.size > LIMITS.members) {
         this.#peers.delete(this.#peers.keys().next().value!);
@@ -244,7 +257,7 @@ function heardBefore(base: VersionVector, but: Diff): VersionVector {
 }
 
 function readRelative(json: unknown): { readonly same: string; readonly but: Diff } | undefined {
-  if (typeof json !== 'object' || json === null || Object.keys(json).length !== 2) return undefined;
+  if (typeof json !== 'object' || json === null) return undefined;
   const { same, but } = json as { readonly same?: unknown; readonly but?: unknown };
   if (typeof same !== 'string' || !NAME.test(same)) return undefined;
   const read = differencesFromJson(but);

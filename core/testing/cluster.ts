@@ -3,6 +3,7 @@
 // has them.
 
 import type { NodeDescriptor } from '../gossip/descriptor.ts';
+import { PROTOCOL } from '../gossip/protocol.ts';
 import type { Json } from '../lib/json.ts';
 import type { Input } from '../modules.ts';
 import { Rig, type RigOptions } from './rig.ts';
@@ -19,6 +20,8 @@ export class Cluster {
   readonly #page: typeof PAGE;
   /** Nodes of an older version, which neither take requests nor hand them on. */
   readonly older = new Set<string>();
+  /** The protocol version that a node speaks from its next start, if not the current one. */
+  readonly protocols = new Map<string, number>();
   /** Who is to be answered, and about the nonce of which request, if it was asked about one. */
   readonly #askers = new Map<
     number,
@@ -84,7 +87,8 @@ export class Cluster {
     const self = this.#descriptorOf(node);
     const peers = this.#names.map(urlOf).filter((url) => url !== self.url);
     const gossip = { self, peers, intervalMs: 1000, fanOut: 0, page: this.#page, digestKey };
-    const rig = new Rig({ ...options, node, gossip });
+    const protocol = this.protocols.get(node) ?? PROTOCOL;
+    const rig = new Rig({ ...options, node, gossip: { ...gossip, protocol } });
     rig.settle = (isAnswered) => this.#settle(isAnswered);
     return rig;
   }

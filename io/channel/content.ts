@@ -169,12 +169,9 @@ function endOfString(text: Uint8Array, start: number): number {
   return at;
 }
 
-/** Requires an object with exactly these members. Fails with `decoding`. */
+/** Requires an object with these members, and ignores any others. Fails with `decoding`. */
 export function membersOf(json: Json, names: readonly string[]): JsonObject {
-  const isRight =
-    isJsonObject(json) &&
-    Object.keys(json).length === names.length &&
-    names.every((name) => Object.hasOwn(json, name));
+  const isRight = isJsonObject(json) && names.every((name) => Object.hasOwn(json, name));
   if (!isRight) refuse('decoding', `expected the members ${names.join(', ')}`);
   return json as JsonObject;
 }

@@ -55,9 +55,7 @@ export function contentOf(call: FastCall): Content {
 export function readFastCall({ json, bytes }: Content): FastCall {
   const kind = isJsonObject(json) ? json['kind'] : undefined;
   if (bytes !== undefined) {
-    const hasClient = isJsonObject(json) && json['client'] !== undefined;
-    const names = ['isSpent', 'kind', 'target'];
-    const { target, isSpent, client } = membersOf(json, hasClient ? ['client', ...names] : names);
+    const { target, isSpent, client } = membersOf(json, ['isSpent', 'kind', 'target']);
     const isRequest = kind === 'relay' && typeof isSpent === 'boolean' && isTarget(target);
     if (!isRequest || !isClient(client)) return refuse('decoding', 'invalid request');
     const from = client === undefined ? {} : { client };

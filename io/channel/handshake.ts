@@ -23,7 +23,6 @@ export const MAX_HANDSHAKE_BYTES = 8_192;
 const DESCRIPTOR_BOUNDS = { size: MAX_HANDSHAKE_BYTES, depth: 2 };
 const VERSION = 2;
 const CHALLENGE_BYTES = 32;
-const MEMBERS = 'challenge,descriptor,known,mac,version';
 
 /** Builds the request body. */
 export function requestHandshake(key: Uint8Array, own: Hello): Uint8Array {
@@ -62,8 +61,7 @@ function read(
   body: Uint8Array,
 ): Hello & { readonly challenge: string } {
   const json = parse(body);
-  if (Object.keys(json).sort().join() !== MEMBERS)
-    refuse('identity', `expected the members ${MEMBERS}`);
+  // Other members are ignored. The MAC does not cover them.
   const { version, challenge, descriptor, known, mac } = json;
   if (version !== VERSION) refuse('identity', 'unsupported version');
   if (typeof challenge !== 'string' || fromBase64Url(challenge)?.length !== CHALLENGE_BYTES) {

@@ -82,7 +82,6 @@ interface Peer {
   readonly kem: KemRecipient;
 }
 
-const HEAD_NAMES = 'boot,fastKey,from,inAnswerTo,issueMs,kind,number,to,toBoot,version'.split(',');
 const HEAD_BOUNDS = { bytes: 1_024, depth: 2, values: 32 };
 
 export class SealedMessages {
@@ -239,7 +238,6 @@ function splitHead(inside: Uint8Array): [head: Head, packed: Uint8Array] {
 
 function isHead(json: unknown): json is Head {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) return false;
-  if (Object.keys(json).sort().join() !== HEAD_NAMES.join()) return false;
   const head = json as { readonly [name: string]: unknown };
   const { version, kind, number, issueMs } = head;
   const texts = ['boot', 'fastKey', 'from', 'inAnswerTo', 'to', 'toBoot'];

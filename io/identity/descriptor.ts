@@ -12,16 +12,11 @@ const MAX_URL_LENGTH = 512;
 const MAX_CERTIFICATE_LENGTH = 2_048;
 /** The year 9999; times are whole seconds because the certificate's are. */
 const MAX_MADE_MS = 253_402_300_799_000;
-const MEMBERS = ['certificate', 'kem', 'madeMs', 'node', 'url'];
 
-/** Returns the descriptor, or the reason why it is invalid. */
+/** Returns the descriptor, or the reason why it is invalid. Unknown members are dropped. */
 export function readDescriptor(json: unknown): NodeDescriptor | { readonly fault: string } {
   if (typeof json !== 'object' || json === null) return { fault: 'it is not a JSON object' };
   const found = json as { readonly [member: string]: unknown };
-  const names = Object.keys(found).sort();
-  if (names.join() !== MEMBERS.join()) {
-    return { fault: `its members are not exactly ${MEMBERS.join(', ')}` };
-  }
   const { node, url, kem, certificate, madeMs } = found;
   if (typeof node !== 'string' || !NODE_ID.test(node)) return { fault: '"node" is not a node ID' };
   if (typeof url !== 'string' || !isBaseUrl(url)) {

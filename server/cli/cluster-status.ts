@@ -3,7 +3,10 @@
 // Never here: the cluster's rules (core/cluster/commands.ts defines the response).
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Gate } from '../../core/gossip/gates.ts';
+import type { Drift } from '../../core/gossip/settings-drift.ts';
 import type { Config } from '../../io/config/index.ts';
+import { DRIFT_FIX } from '../console/cluster-health.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from './command.ts';
 import { columns, definitions, type Paint, painter } from './layout.ts';
@@ -25,6 +28,10 @@ export interface ClusterStatus {
   readonly removed: readonly string[];
   /** The successor of each node that was rebuilt, by its old ID. Older servers omit it. */
   readonly replaced?: { readonly [node: string]: string };
+  /** Older servers omit these three. */
+  readonly protocol?: number;
+  readonly features?: readonly Gate[];
+  readonly settingsDrift?: readonly Drift[];
   readonly leases: number;
   readonly redemptions: number;
 }
@@ -32,6 +39,7 @@ export interface ClusterStatus {
 interface MemberStatus {
   readonly node: string;
   readonly url: string;
+  readonly protocol?: number;
   /** Null if there has been no contact since startup. */
   readonly reachable: boolean | null;
   readonly lastExchangeMs: number | null;
@@ -42,6 +50,8 @@ interface MemberStatus {
   /** How far its clock is ahead; null if unknown. */
   readonly clockSkewSecs: number | null;
 }
+
+type Row = readonly [name: string, text: string];
 
 const WATCH_MS = 2_000;
 const REACHABLE = new Map<boolean | null, string>([
@@ -84,8 +94,10 @@ async function showOnce(
   return isHealthy(status);
 }
 
-/** Whether every known or configured node is reachable and no replica has diverged. */
-export function isHealthy({ ready, strangers, members, reasons, url }: ClusterStatus): boolean {
+/** Whether every known or configured node is reachable, with the same data and shared settings. */
+export function isHealthy(status: ClusterStatus): boolean {
+  const { ready, strangers, members, reasons, url, settingsDrift = [] } = status;
+  if (settingsDrift.length > 0) return false;
   const isFound = reasons?.[url] === undefined;
   return ready && isFound && strangers.length === 0 && members.every(isFine);
 }
@@ -112,6 +124,8 @@ export function statusPage(status: ClusterStatus, paint: Paint): string {
         ([id, by]) => ['replaced', `${id} by ${by}`] as const,
       ),
       ...status.removed.map((id) => ['removed', id] as const),
+      ...protocolRows(status),
+      ...driftRows(status.settingsDrift),
     ],
     0,
   );
@@ -123,6 +137,30 @@ export function statusPage(status: ClusterStatus, paint: Paint): string {
   });
   const table = names.flatMap((line, index) => [line, facts[index]!]);
   return `${[...head, '', ...(members.length === 0 ? ['no other nodes'] : table)].join('\n')}\n`;
+}
+
+function protocolRows({ protocol, features = [], members }: ClusterStatus): readonly Row[] {
+  const waiting = features.flatMap(({ feature, waitsFor }) => {
+    return waitsFor.map((name): Row => {
+      const member = members.find(({ node }) => node === name);
+      const what = member
+        ? `node ${name} at ${member.url} to be upgraded (protocol ${member.protocol})`
+        : `first contact with ${name}`;
+      return ['feature gate', `${feature} waits for ${what}`];
+    });
+  });
+  return protocol === undefined ? [] : [['protocol', String(protocol)], ...waiting];
+}
+
+/** `akamu reload` prints these too. */
+export function driftRows(drift: readonly Drift[] = []): readonly Row[] {
+  const rows = drift.map(({ setting, nodes }): Row => {
+    return [
+      'setting differs',
+      `${setting} is not the same on ${nodes.map(({ url }) => url).join(', ')}`,
+    ];
+  });
+  return rows.length === 0 ? [] : [...rows, ['fix', DRIFT_FIX]];
 }
 
 const TITLES = ['REACHABLE', 'LAST SYNC', 'LAG OUT', 'LAG IN', 'CLOCK SKEW', 'DIGEST'] as const;

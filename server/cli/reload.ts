@@ -12,6 +12,7 @@ import {
 import { plainJson, printableData } from '../../io/printable.ts';
 import type { Reloaded } from '../node/live-config.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
+import { driftRows } from './cluster-status.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { definitions } from './layout.ts';
 import { read, show, withConfig } from './server-command.ts';
@@ -60,12 +61,12 @@ function refuse(
   return EXIT.failure;
 }
 
-function pageOf({ file, changed, needRestart }: Success): string {
+function pageOf({ file, changed, needRestart, settingsDrift }: Success): string {
   const now = Object.entries(changed).map(([key, value]) => ['applied', setting(key, value)]);
   const later = needRestart.map((key) => ['needs a restart', key]);
   const nothing = now.length + later.length === 0 ? [['applied', 'no changes']] : [];
   const rows = [['loaded', file ?? 'the built-in defaults'], ...now, ...later, ...nothing];
-  return `${definitions(rows as [string, string][], 0).join('\n')}\n`;
+  return `${definitions([...(rows as [string, string][]), ...driftRows(settingsDrift)], 0).join('\n')}\n`;
 }
 
 function setting(key: string, value: unknown): string {

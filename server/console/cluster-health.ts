@@ -3,6 +3,7 @@
 // `akamu status` both use this verdict.
 // Never here: the cluster's rules (core/cluster/commands.ts says what the answer holds).
 
+import type { Drift } from '../../core/gossip/settings-drift.ts';
 import { counted, type Tone } from './format.ts';
 
 /** What `GET /admin/gossip/status` answers, as far as it is shown. */
@@ -17,6 +18,7 @@ export interface ClusterStatus {
   /** Older servers leave it out, and `syncOverdue` too. */
   readonly reasons?: { readonly [url: string]: string };
   readonly removed: readonly string[];
+  readonly settingsDrift?: readonly Drift[];
 }
 
 export interface MemberStatus {
@@ -52,13 +54,17 @@ export interface Health {
 export const UNCONFIRMED_FIX =
   "list the other nodes in this node's [gossip] peers, then run akamu reload";
 
+export const DRIFT_FIX =
+  'use the same value on every node, then reload or restart the changed nodes';
+
 const MAX_SKEW_SECS = 5;
 
 export function healthOf(status: ClusterStatus): Health {
-  const { url, ready, members, strangers } = status;
+  const { url, ready, members, strangers, settingsDrift: drift = [] } = status;
   const answered = members.filter(({ reachable }) => reachable === true);
   const unconfirmed = answered.filter(({ syncOverdue }) => syncOverdue).map((each) => each.url);
-  const faults = faultsOf(status);
+  const faults = [...faultsOf(status), ...drift.map(driftText)];
+  const drifted = new Set(drift.flatMap(({ nodes }) => nodes.map(({ node }) => node)));
   const doubts = unconfirmed.map((peer) => {
     return `${peer} may be down: this node has not checked it lately. To fix this, ${UNCONFIRMED_FIX}.`;
   });
@@ -69,7 +75,7 @@ export function healthOf(status: ClusterStatus): Health {
       ready ? { url, text: 'ready', tone: 'good' } : { url, text: 'not ready', tone: 'bad' },
       ...members
         .toSorted((a, b) => a.url.localeCompare(b.url, 'en', { numeric: true }))
-        .map((member) => ({ ...stateOf(member), member })),
+        .map((member) => ({ ...stateOf(member, drifted.has(member.node)), member })),
       ...strangers.map((peer): NodeState => ({ url: peer, text: 'no contact yet', tone: 'bad' })),
     ],
     unconfirmed,
@@ -77,11 +83,12 @@ export function healthOf(status: ClusterStatus): Health {
   };
 }
 
-function stateOf(member: MemberStatus): NodeState {
+function stateOf(member: MemberStatus, hasDrift: boolean): NodeState {
   const { url, reachable, syncOverdue, digest, lagEvents, clockSkewSecs } = member;
   if (reachable === null) return { url, text: 'no contact yet', tone: 'bad' };
   if (!reachable) return { url, text: 'unreachable', tone: 'bad' };
   if (digest === 'different') return { url, text: 'data differs', tone: 'bad' };
+  if (hasDrift) return { url, text: 'settings differ', tone: 'bad' };
   if (syncOverdue) return { url, text: 'unconfirmed', tone: 'warn' };
   if (isSkewed(clockSkewSecs)) return { url, text: 'clock skew', tone: 'warn' };
   const isInSync = lagEvents !== null && lagEvents.there + lagEvents.here === 0;
@@ -104,6 +111,11 @@ function faultsOf(status: ClusterStatus): readonly string[] {
       return [`The clock of ${url} differs from this node's by ${skew}`];
     }),
   ];
+}
+
+function driftText({ setting, nodes }: Drift): string {
+  const urls = nodes.map(({ url }) => url).join(', ');
+  return `The setting ${setting} differs between this node and ${urls}. To fix this, ${DRIFT_FIX}.`;
 }
 
 function isSkewed(secs: number | null): boolean {

@@ -6,6 +6,7 @@ import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { EventKind } from '../../core/contract/event.ts';
 import { labelOf } from '../../core/contract/labels.ts';
 import type { AttemptedType } from '../../core/contract/validation.ts';
+import type { Drift } from '../../core/gossip/settings-drift.ts';
 import type { Input } from '../../core/modules.ts';
 import type { ChannelStats } from '../../io/channel/channel.ts';
 import type { Watch } from '../../io/driver/driver.ts';
@@ -46,7 +47,7 @@ export function exposition(metrics: Metrics, engine: Engine): () => string {
   let seen = { reads: 0, commits: 0, recordsWritten: 0 };
   let sealed = { bytesIn: 0, bytesOut: 0 };
   return () => {
-    const { storeStats, gauges, channelStats } = engine;
+    const { storeStats, gauges, channelStats, settingsDrift } = engine;
     if (channelStats !== undefined) sealed = countSealed(metrics, sealed, channelStats);
     const isLogStill = (engine.logFault ?? gauges?.logStopped) !== undefined;
     metrics.set('akamu_log_stands_still', isLogStill ? 1 : 0);
@@ -62,9 +63,19 @@ export function exposition(metrics: Metrics, engine: Engine): () => string {
         metrics.set('akamu_gossip_peer_lag_events', events, { peer });
       }
     }
+    if (settingsDrift !== undefined) showDrift(metrics, settingsDrift);
     if (storeStats !== undefined) seen = countStore(metrics, seen, storeStats);
     return metrics.render();
   };
+}
+
+function showDrift(metrics: Metrics, drift: readonly Drift[]): void {
+  metrics.clear('akamu_gossip_peer_setting_differs');
+  for (const { setting, nodes } of drift) {
+    for (const { node: peer } of nodes) {
+      metrics.set('akamu_gossip_peer_setting_differs', 1, { peer, setting });
+    }
+  }
 }
 
 type Counted = Pick<StoreStats, 'reads' | 'commits' | 'recordsWritten'>;

@@ -1,12 +1,15 @@
 // Derives the options for gossip, the peer channel and node keys from the configuration and the CA.
 // Invariant: everything that the nodes of a cluster must share is derived from the CA key alone.
 
+import type { AttestationRoots } from '../../core/contract/attestation.ts';
 import type { DigestKey } from '../../core/crdt/digest.ts';
 import type { DeltaLimits } from '../../core/crdt/serve.ts';
+import type { Fingerprints } from '../../core/gossip/announcements.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { ClusterOptions as GossipOptions } from '../../core/runtime/contract.ts';
 import type { ChannelLimits } from '../../io/channel/channel.ts';
+import { fingerprints } from '../../io/config/fingerprints.ts';
 import type { Config, GossipConfig } from '../../io/config/index.ts';
 import { ownUrl } from '../../io/config/peer-address.ts';
 import { parseListenAddress } from '../../io/config/setting/address.ts';
@@ -67,6 +70,17 @@ export function channelLimits(config: GossipConfig): ChannelLimits {
     sealedBytes: GOSSIP_PATHS.sync.maxBytes,
     inflatedBytes: INFLATED_BYTES,
   };
+}
+
+/** The fingerprints of the shared settings. `roots` are the contents of the attestation files. */
+export function sharedFingerprints(
+  config: Config,
+  roots: AttestationRoots | undefined,
+  authority: CertificateAuthority,
+): Fingerprints {
+  const { apple: appleRoots = [], step: stepRoots = [], tpm: tpmRoots = [] } = roots ?? {};
+  const attestation = { ...config.attestation, appleRoots, stepRoots, tpmRoots };
+  return fingerprints({ ...config, attestation }, authority.deriveSecret('shared settings'));
 }
 
 /** The key of the digests with which nodes compare their state. */

@@ -156,6 +156,11 @@ export class Engine {
     return this.#running?.node.gauges;
   }
 
+  /** Undefined while the database is unavailable. */
+  get settingsDrift(): Node['settingsDrift'] | undefined {
+    return this.#running?.node.settingsDrift;
+  }
+
   get storeStats(): StoreStats | undefined {
     return this.#running?.store.stats();
   }

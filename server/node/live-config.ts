@@ -2,6 +2,7 @@
 // the same way. Invariant: an invalid or truncated file changes nothing. Never here: which settings
 // can be reloaded (reload.ts).
 
+import type { Drift } from '../../core/gossip/settings-drift.ts';
 import {
   type Config,
   type ConfigError,
@@ -24,6 +25,8 @@ export type Reloaded =
       readonly changed: { readonly [key: string]: unknown };
       /** Changed settings that take effect only after a restart. */
       readonly needRestart: readonly string[];
+      /** In a cluster: the shared settings that now differ on other nodes. */
+      readonly settingsDrift?: readonly Drift[];
     }
   | { readonly ok: false; readonly mistakes: readonly ConfigError[] };
 

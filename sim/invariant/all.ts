@@ -3,6 +3,7 @@
 
 import type { CheckerFactory } from '../check/checker.ts';
 import { situations } from '../check/situations.ts';
+import { announcements } from './announcements.ts';
 import { answers } from './answers.ts';
 import { auditLog } from './audit-log.ts';
 import { auditedActions } from './audited-actions.ts';
@@ -106,4 +107,5 @@ export const CHECKERS: readonly CheckerFactory[] = [
   barriers,
   expiryVotes,
   succession,
+  announcements,
 ];

@@ -15,6 +15,16 @@ function writtenValues({ values = [], retired = [] }: Field): readonly string[] 
   return values.filter((value) => !retired.includes(value));
 }
 
+test('every status that the last release does not know carries its rank', () => {
+  const released = schemaOf(RELEASES.at(-1)!);
+  for (const { name: kind, fields } of SCHEMA.kinds) {
+    for (const [name, { values, lattice }] of Object.entries(fields)) {
+      if (values === undefined || released.isKnownField(kind, name)) continue;
+      assert.is(lattice, LATTICES.ranked, `declare ${kind}.${name} with field.ranked`);
+    }
+  }
+});
+
 for (const [at, release] of RELEASES.entries()) {
   const old = schemaOf(release);
 

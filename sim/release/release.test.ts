@@ -12,6 +12,8 @@ import type { Field } from '../../core/crdt/kind.ts';
 import { LATTICES } from '../../core/crdt/lattice.ts';
 import { joinFields } from '../../core/crdt/merge.ts';
 import type { Fields } from '../../core/crdt/record.ts';
+import { vectorToJson } from '../../core/crdt/version-vector.ts';
+import { PROTOCOL, protocolNames } from '../../core/gossip/protocol.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { asSentBy, isReadable } from '../world/older-messages.ts';
 import { FORMAT_2 } from './format-2.ts';
@@ -56,6 +58,7 @@ const DELTA: Delta = {
   complete: { vector, digest: { day: 1, sum: null } },
   scan: { after, through: after, vector, records: [] },
 };
+const ANNOUNCING = { say: vectorToJson, knows: protocolNames(PROTOCOL) };
 const HEADER = { exchange: 1, boot: 1, issuedMs: 0 } as const;
 const samples = sampleRecords();
 
@@ -111,7 +114,11 @@ for (const [release, archive, modules] of COMPILED) {
 
   test(`${release.commit} reads current messages, and none with a member more or less`, () => {
     const messages = [
-      [encodeRequest(REQUEST), real.readAsk, (ask: Json) => ({ kind: 'ask', ask, push: null })],
+      [
+        encodeRequest(REQUEST, ANNOUNCING),
+        real.readAsk,
+        (ask: Json) => ({ kind: 'ask', ask, push: null }),
+      ],
       [encodeDelta(DELTA), real.readPage, (push: Json) => ({ kind: 'ask', ask: null, push })],
     ] as const;
     for (const [json, read, wrap] of messages) {

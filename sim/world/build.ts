@@ -120,6 +120,7 @@ export function createNode(machine: Machine, env: Environment, crypto: SimCrypto
   const clockToleranceMs = options.clockToleranceSecs * 1000;
   const tombstoneTtlMs = options.tombstoneTtlSecs * 1000;
   const times = { ownershipTtlMs, clockToleranceMs, tombstoneTtlMs };
+  const older = machine.release && { protocol: 0 };
   const nodeOptions = {
     node: machine.id,
     replica: replicaAtStart(machine, env),
@@ -133,6 +134,7 @@ export function createNode(machine: Machine, env: Environment, crypto: SimCrypto
         page,
         digestKey,
         ...times,
+        ...older,
       },
     }),
     nonces: {

@@ -16,6 +16,7 @@ import { supportedPolicy } from '../release/policy.ts';
 import { releaseAt } from '../release/release.ts';
 import { Disk } from './disk.ts';
 import type { Environment, SimNode } from './environment.ts';
+import { withFingerprints } from './fingerprints.ts';
 import { VoteFile } from './log-key.ts';
 import { type Message, refusalOf } from './message.ts';
 import { keysAtStart, type NodeKeys } from './node-keys.ts';
@@ -206,7 +207,8 @@ export class Machine implements NodeView, Platform {
 
   #inEffect(policy: Policy): Policy {
     const { options } = this.#env;
-    return supportedPolicy(withRollover(policy, options, this.now().wallMs), this.release);
+    const current = withRollover(policy, options, this.now().wallMs);
+    return supportedPolicy(withFingerprints(current), this.release);
   }
 
   #die(how: Death): void {

@@ -20,6 +20,7 @@ import {
 const NODE = text('Node ID.');
 const NODE_URL = text('URL at which other nodes reach the node.');
 const INCARNATION = text('Identifies the current run of the node. Changes on restart.');
+const PROTOCOL = integer('Protocol version that the node has announced, or 0.');
 
 const LAG = object('ReplicationLag', 'Replication lag at the last contact, in events.', {
   there: integer('Events that the peer is missing.'),
@@ -30,6 +31,7 @@ const PEER = object('Peer', 'Another node, as seen from this one.', {
   node: NODE,
   url: NODE_URL,
   status: choice(['member'], 'Membership state.'),
+  protocol: PROTOCOL,
   reachable: nullable(flag('Null if there has been no contact since this node started.')),
   lastExchangeMs: nullable(number('Milliseconds since the peer last answered a sync request.')),
   syncOverdue: flag(
@@ -40,6 +42,23 @@ const PEER = object('Peer', 'Another node, as seen from this one.', {
   incarnation: nullable(INCARNATION),
   clockSkewSecs: nullable(integer("Seconds by which the peer's clock is ahead of this node's.")),
 });
+
+const GATE = object('FeatureGate', 'A feature that needs support from every node.', {
+  feature: text('Name of the feature.'),
+  enabled: flag('True if every node supports it.'),
+  waitsFor: texts('IDs of the nodes that do not, and peer URLs that have not been reached yet.'),
+});
+
+export const SETTINGS_DRIFT: Schema = list(
+  object('SettingDrift', 'A shared setting that differs between nodes.', {
+    setting: text('Name of the setting.'),
+    nodes: list(
+      object('NodeName', 'A node.', { node: NODE, url: NODE_URL }),
+      "The nodes whose value differs from this node's.",
+    ),
+  }),
+  'Shared settings that differ on other nodes.',
+);
 
 export const CLUSTER_STATUS: Schema = object(
   'ClusterStatus',
@@ -63,6 +82,9 @@ export const CLUSTER_STATUS: Schema = object(
       text('ID of its successor.'),
       'Nodes that were rebuilt under a new ID, by old ID.',
     ),
+    protocol: PROTOCOL,
+    features: list(GATE, 'The feature gates.'),
+    settingsDrift: SETTINGS_DRIFT,
     leases: integer('Number of leases that this node is tracking.'),
     redemptions: integer('Number of requests to other nodes that are in progress.'),
     reasons: map(text('Error message.'), 'The last connection error for each failing URL.'),

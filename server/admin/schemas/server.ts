@@ -19,6 +19,7 @@ import {
   texts,
   time,
 } from '../schema.ts';
+import { SETTINGS_DRIFT } from './cluster.ts';
 
 const WEEK = object<Week>('ExpiryWeek', 'Certificates that expire in one week.', {
   fromMs: time('Start of the week'),
@@ -68,6 +69,7 @@ export const RELOADED: Schema = object<Extract<Reloaded, { ok: true }>>(
     file: nullable(text('Path of the config file. Null if the node runs without one.')),
     changed: map(true, 'Settings that changed, with their new values.'),
     needRestart: texts('Changed settings that take effect only after a restart.'),
+    settingsDrift: optional(SETTINGS_DRIFT),
   },
 );
 

@@ -1,0 +1,45 @@
+// The protocol version, the features that depend on it, and how a sync message carries it.
+// Invariant: a node that announces nothing speaks version 0, and is sent nothing that it rejects.
+// Version 0 rejects a message with an unknown member, but skips unknown names in a request's
+// `knows`. So a request lists the version there, and only the response to such a request has a
+// `protocol` member.
+
+import { count } from '../crdt/shape.ts';
+import { isJsonObject, type Json, type JsonObject } from '../lib/json.ts';
+
+/** Raise it when a release adds to FEATURES. From version 1 on, unknown members are ignored. */
+export const PROTOCOL = 1;
+
+/** Each gated feature, with the first version that supports it. */
+export const FEATURES = {
+  /** Nodes compare their shared settings. */
+  'settings-check': 1,
+} as const;
+
+export type Feature = keyof typeof FEATURES;
+
+/** Cannot be the name of a vector, which has no space. */
+const PREFIX = 'protocol ';
+
+/** What a node adds to `knows` in its requests. */
+export function protocolNames(protocol: number): readonly string[] {
+  return protocol === 0 ? [] : [`${PREFIX}${protocol}`];
+}
+
+/** The sender's version. `request` must have passed `decodeRequest`. */
+export function protocolOfRequest(request: Json): number {
+  const names = (request as JsonObject)['knows'] as readonly string[];
+  const protocol = Number(names.find((name) => name.startsWith(PREFIX))?.slice(PREFIX.length));
+  return count(protocol) ? protocol : 0;
+}
+
+/** Adds our version to a response, unless the requester would reject it. */
+export function withProtocol(response: Json, ours: number, theirs: number): Json {
+  return ours === 0 || theirs === 0 ? response : { ...(response as JsonObject), protocol: ours };
+}
+
+/** The version in a response or an announcement. */
+export function protocolIn(json: Json | undefined): number {
+  const protocol = isJsonObject(json) ? json['protocol'] : undefined;
+  return count(protocol) ? protocol : 0;
+}

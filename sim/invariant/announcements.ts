@@ -1,0 +1,32 @@
+// Checks that once faults have stopped, every node's record says which protocol version it speaks
+// and which shared settings it has. Feature gates and the settings check rely on nothing else.
+// Detects: an announcement that an upgrade, a reload, a restore or a copied disk has left stale.
+// Misses: a stale announcement while faults last.
+
+import { sameJson } from '../../core/crdt/canonical.ts';
+import { readAnnouncement } from '../../core/gossip/announcements.ts';
+import { PROTOCOL } from '../../core/gossip/protocol.ts';
+import type { Checker } from '../check/checker.ts';
+import type { NodeView } from '../world/world.ts';
+
+export function announcements(): Checker {
+  return {
+    name: 'announcements',
+    watches: [],
+    believesPeers: true,
+    observe: () => undefined,
+    unsettled: ({ cluster, options }) => {
+      if (options.nodes === 1) return undefined;
+      for (const node of cluster) {
+        const misled = cluster.find((other) => !isKnownTo(other, node));
+        if (misled) return `n${misled.index} has a stale announcement of n${node.index}`;
+      }
+      return undefined;
+    },
+  };
+}
+
+function isKnownTo({ disk }: NodeView, { id, release, policy }: NodeView): boolean {
+  const actual = { protocol: release ? 0 : PROTOCOL, settings: policy.fingerprints ?? {} };
+  return sameJson(readAnnouncement(disk.get('node', id)?.fields['announcement']), actual);
+}
