@@ -55,7 +55,7 @@ export function clusterStatus(tx: Transaction, cluster: Gossip) {
       [...membership.replaced].map(([node, { successor }]) => [node, successor]),
     ),
     protocol: membership.announcements.own.protocol,
-    features: allGates(membership, state.isEstablished),
+    features: allGates(membership, unready === undefined),
     settingsDrift: settingsDrift(membership),
     leases: tx.node.leases!.size,
     redemptions: callsOf(tx.node).size,

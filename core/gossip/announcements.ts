@@ -97,7 +97,6 @@ export class Announcements {
   retract(store: Store, out: Effects, peer: string, protocol: number): void {
     if (!this.isDowngrade(peer, protocol)) return;
     if (!this.#write(store, out, peer, { protocol, settings: {} })) return;
-    out.mark('an announcement was retracted');
     out.log('warn', 'peer speaks an older protocol than it announced', { peer, protocol });
   }
 

@@ -18,10 +18,10 @@ export function supports(membership: MembershipView, node: string, feature: Feat
 }
 
 /**
- * For anything that is replicated: whether every member has announced support. Until its initial
- * sync is over (`isEstablished`), a node does not know all members.
+ * For anything that is replicated: whether every member has announced support. Until it is ready,
+ * a new or restored node may not know all members.
  */
-export function gateOf(membership: MembershipView, isEstablished: boolean, feature: Feature): Gate {
+export function gateOf(membership: MembershipView, isReady: boolean, feature: Feature): Gate {
   const { self, present, unidentified } = membership;
   const nodes = [self, ...present].map(({ node }) => node);
   const urls = new Set(present.flatMap(({ node, url }) => [url, membership.urlOf(node)]));
@@ -29,11 +29,11 @@ export function gateOf(membership: MembershipView, isEstablished: boolean, featu
     ...nodes.filter((node) => !supports(membership, node, feature)).sort(),
     ...unidentified.filter((url) => url !== self.url && !urls.has(url)),
   ];
-  const enabled = membership.isLoaded && isEstablished && waitsFor.length === 0;
+  const enabled = isReady && waitsFor.length === 0;
   return { feature, enabled, waitsFor };
 }
 
-export function allGates(membership: MembershipView, isEstablished: boolean): readonly Gate[] {
+export function allGates(membership: MembershipView, isReady: boolean): readonly Gate[] {
   const features = Object.keys(FEATURES) as Feature[];
-  return features.map((feature) => gateOf(membership, isEstablished, feature));
+  return features.map((feature) => gateOf(membership, isReady, feature));
 }

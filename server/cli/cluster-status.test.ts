@@ -72,6 +72,15 @@ test('a cluster is not well when a node is missing, silent, unready or of anothe
   for (const change of sick) assert.not.ok(isHealthy({ ...HEALTHY, ...change }));
 });
 
+test('a closed feature gate names the node that it waits for, and is not a failure', () => {
+  const member = { ...HEALTHY.members[0]!, protocol: 0 };
+  const gate = { feature: 'settings-check', enabled: false, waitsFor: [member.node] } as const;
+  const status = { ...HEALTHY, protocol: 1, members: [member], features: [gate] };
+  const line = `settings-check waits for node ${member.node} at http://b:1 to be upgraded`;
+  assert.match(statusPage(status, painter(false)), line);
+  assert.ok(isHealthy(status));
+});
+
 test('the page has a line for each node, and says what is missing', () => {
   assert.is(
     statusPage(

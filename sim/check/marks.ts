@@ -34,6 +34,7 @@ export const MARKS = {
   'a key was not replaced yet': 'somebody would not be understood any more',
   'a restored node got another key': 'it had understood nobody',
   'a node was upgraded': 'it reads what an earlier release stored, next to peers that still run it',
+  'shared settings differed': 'the warning must end once every node has been reloaded',
   'a node joined': 'it has to learn everything before it serves',
   'a node was removed for good': 'the others go on without it',
   'a rebuilt node replaced its former self': 'the old ID must not stay a member',
