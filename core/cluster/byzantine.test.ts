@@ -38,7 +38,7 @@ function origins(rig: Rig): number {
 test('what is no page is refused, and the log names its sender', () => {
   const { rig } = pair();
   tell(rig, { records: 'none' });
-  tell(rig, { nonsense: true });
+  tell(rig, { clockMs: 'nonsense' });
   assert.is(blamed(rig).filter((line) => line === 'rejected invalid data from peer').length, 2);
 });
 

@@ -57,7 +57,7 @@ function damaged(json: Json, place: number, by: Json): { json: Json; isChanged: 
   return { json: changed, isChanged: JSON.stringify(changed) !== JSON.stringify(json) };
 }
 
-test('a page or ask with a member too many, too few or of another type is refused', () => {
+test('a missing or mistyped member is rejected, and an unknown one is ignored', () => {
   const [ask, page] = [encodeRequest(ASK), encodeDelta(PAGE)] as { [member: string]: Json }[];
   for (const name of Object.keys(ask!)) {
     const { [name]: _, ...fewer } = ask!;
@@ -73,8 +73,8 @@ test('a page or ask with a member too many, too few or of another type is refuse
       name,
     );
   }
-  assert.is(decodeRequest({ ...ask, more: null }), undefined);
-  assert.is(decodeDelta(SCHEMA, { ...page, more: null }), undefined);
+  assert.equal(decodeRequest({ ...ask, more: null }), ASK);
+  assert.equal(decodeDelta(SCHEMA, { ...page, more: null }), PAGE);
   for (const other of [null, [], 'x', undefined]) assert.is(decodeDelta(SCHEMA, other), undefined);
 });
 

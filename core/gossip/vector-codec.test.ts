@@ -42,7 +42,6 @@ test('what names no vector, or not as a vector is named, is not understood', () 
     null,
     'x',
     { same },
-    { same, but: [], more: 1 },
     { same: 'short', but: [] },
     { same, but: 5 },
     { same, but: [['n1.b', -1]] },

@@ -28,6 +28,14 @@ test('a nonce is redeemed in the words of versions that had reads travel along',
   assert.equal(readFastCall({ json: theirs }), { ...call, nonces: ['n', 'm'] });
 });
 
+test('unknown members of calls and outcomes are ignored', () => {
+  const sync = { kind: 'sync', ask: 1, push: null };
+  assert.equal(readFastCall({ json: { ...sync, more: 1 } }), sync);
+  const [relay, bytes] = [{ kind: 'relay', target: '/', isSpent: false }, new Uint8Array()];
+  assert.equal(readFastCall({ json: { ...relay, more: 1 }, bytes }), { ...relay, body: '' });
+  assert.is(readOutcome({ json: { unanswered: 'lost', more: 1 } }), 'lost');
+});
+
 test('a call that is none is refused', () => {
   const none: readonly Json[] = [
     null,
@@ -35,7 +43,6 @@ test('a call that is none is refused', () => {
     {},
     { ask: 1, push: null },
     { kind: 'sync', ask: 1 },
-    { kind: 'sync', ask: 1, push: null, reads: [] },
     { kind: 'other', ask: 1, push: null },
     { kind: 'redeem', ask: 1, nonces: 'n', reads: [null] },
     { kind: 'redeem', ask: 1, nonces: [7], reads: [null] },
@@ -55,7 +62,6 @@ test('a request that is none is refused', () => {
     { ...fine, target: 'http://elsewhere.test/' },
     { ...fine, target: `/${'x'.repeat(4096)}` },
     { ...fine, isSpent: 0 },
-    { ...fine, method: 'GET' },
   ];
   for (const json of none) senseless(() => readFastCall({ json, bytes: new Uint8Array() }), json);
 });
@@ -104,7 +110,6 @@ test('an answer that makes no sense is refused', () => {
     { ...fine, headers: [['Location', '/\r\nSet-Cookie: a=b']] },
     { ...fine, headers: [['Location', 'ü']] },
     { ...fine, headers: Array.from({ length: 65 }, () => ['Link', '/']) },
-    { ...fine, more: 1 },
   ];
   for (const json of none) senseless(() => readOutcome({ json, bytes: new Uint8Array() }), json);
   senseless(() => readOutcome({ json: fine, bytes: BYTES }), 'text that is not UTF-8');

@@ -107,10 +107,10 @@ test('a node cannot take a URL that is no base URL', () => {
 test('a descriptor in which anything is changed is refused with a reason', () => {
   const { descriptor } = KEYS;
   const theirs = OTHER.descriptor;
+  assert.equal(readDescriptor({ ...descriptor, more: 1 }), descriptor);
   const cases: [unknown, RegExp][] = [
     [null, /not a JSON object/],
-    [[], /members/],
-    [{ ...descriptor, more: 1 }, /members/],
+    [[], /"node" is not/],
     [{ ...descriptor, node: theirs.node }, /does not match the certificate's key/],
     [{ ...descriptor, node: 'x' }, /"node" is not/],
     [{ ...descriptor, url: theirs.url }, /does not match the descriptor/],

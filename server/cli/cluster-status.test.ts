@@ -77,7 +77,7 @@ test('a closed feature gate names the node that it waits for, and is not a failu
   const gate = { feature: 'settings-check', enabled: false, waitsFor: [member.node] } as const;
   const status = { ...HEALTHY, protocol: 1, members: [member], features: [gate] };
   const line = `settings-check waits for node ${member.node} at http://b:1 to be upgraded`;
-  assert.match(statusPage(status, painter(false)), line);
+  assert.match(statusPage(status, painter(false)).replace(/\s+/g, ' '), line);
   assert.ok(isHealthy(status));
 });
 

@@ -26,6 +26,7 @@ const logs = ['', ''];
 
 const fileOf = (node: number): string => join(directory, `${node}.toml`);
 const akamu = (node: number, ...args: string[]) => runCommand([...args, '--config', fileOf(node)]);
+const unwrapped = (text: string): string => text.replace(/\s+/g, ' ');
 const metricsOf = async (node: number) => (await fetch(`${urls[node]}/metrics`)).text();
 
 function write(node: number, isRequired: boolean, secret: string): void {
@@ -69,7 +70,7 @@ test('reload, status, console and metrics name the setting and the node until bo
   write(0, true, SECRETS[1]);
   const reloaded = await akamu(0, 'reload');
   assert.is(reloaded.code, 0);
-  assert.match(reloaded.out, `server.external_account_required is not the same on ${urls[1]}`);
+  assert.match(unwrapped(reloaded.out), `server.external_account_required is not the same on ${urls[1]}`);
   await untilLogged(1, 'shared settings differ between nodes');
 
   const [text, json] = [
@@ -77,7 +78,7 @@ test('reload, status, console and metrics name the setting and the node until bo
     await akamu(1, 'cluster', 'status', '--json'),
   ];
   assert.equal([text.code, json.code], [1, 1]);
-  assert.match(text.out, `server.eab_keys."fleet" is not the same on ${urls[0]}`);
+  assert.match(unwrapped(text.out), `server.eab_keys."fleet" is not the same on ${urls[0]}`);
   const status = JSON.parse(json.out);
   const nodes = [{ node: status.members[0].node, url: urls[0] }];
   assert.equal(status.settingsDrift, [
