@@ -1,7 +1,7 @@
 // The configuration in the form that the core uses. The shell parses it and applies defaults.
 // Invariant: plain data, replaced as a whole when the configuration is reloaded.
 
-import type { Fingerprints } from '../gossip/announcements.ts';
+import type { Fingerprints } from '../gossip/contract.ts';
 import type { AttestationPolicy } from './attestation.ts';
 import type { LogPolicy } from './log.ts';
 import type { NameConstraints } from './name-constraints.ts';

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { last } from '../crdt/lattice.ts';
 import type { ValueOf } from '../modules.ts';
 import { Cluster, urlOf } from '../testing/cluster.ts';
-import type { Fingerprints } from './announcements.ts';
+import type { Fingerprints } from './contract.ts';
 import { PROTOCOL } from './protocol.ts';
 
 const OPEN = [{ feature: 'settings-check', enabled: true, waitsFor: [] }];

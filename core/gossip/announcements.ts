@@ -10,12 +10,9 @@ import { LATTICES, last, valueOf } from '../crdt/lattice.ts';
 import type { Record } from '../crdt/record.ts';
 import { dictionary, matching } from '../crdt/shape.ts';
 import { isJsonObject, type Json } from '../lib/json.ts';
-import type { Store } from './contract.ts';
+import type { Fingerprints, Store } from './contract.ts';
 import type { Effects } from './effects.ts';
 import { protocolIn } from './protocol.ts';
-
-/** A keyed hash of each shared setting, by its name. */
-export type Fingerprints = { readonly [setting: string]: string };
 
 export type Announcement = {
   readonly protocol: number;

@@ -10,8 +10,10 @@ import type { VersionVector } from '../crdt/version-vector.ts';
 import type { Json } from '../lib/json.ts';
 import type { LogEffect, MarkEffect } from '../lib/log.ts';
 import type { Now } from '../lib/time.ts';
-import type { Fingerprints } from './announcements.ts';
 import type { NodeDescriptor } from './descriptor.ts';
+
+/** A keyed hash of each shared setting, by its name. */
+export type Fingerprints = { readonly [setting: string]: string };
 
 /** The node at one instant. */
 export interface Instant {

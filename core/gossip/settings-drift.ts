@@ -2,7 +2,7 @@
 // Invariant: only settings that both nodes know are compared, so a release that adds or drops one
 // raises no alarm. Never here: which settings are shared (io/config/setting/scope.ts).
 
-import type { Fingerprints } from './announcements.ts';
+import type { Fingerprints } from './contract.ts';
 import type { Effects } from './effects.ts';
 import { supports } from './gates.ts';
 import type { MembershipView } from './membership.ts';

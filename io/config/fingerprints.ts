@@ -6,7 +6,7 @@
 
 import { createHmac } from 'node:crypto';
 import { compareText } from '../../core/crdt/canonical.ts';
-import type { Fingerprints } from '../../core/gossip/announcements.ts';
+import type { Fingerprints } from '../../core/gossip/contract.ts';
 import type { Config, ServerConfig } from './setting/config.ts';
 import { SHARED_SETTINGS } from './setting/scope.ts';
 import { fieldName } from './setting/setting.ts';

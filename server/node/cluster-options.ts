@@ -4,7 +4,7 @@
 import type { AttestationRoots } from '../../core/contract/attestation.ts';
 import type { DigestKey } from '../../core/crdt/digest.ts';
 import type { DeltaLimits } from '../../core/crdt/serve.ts';
-import type { Fingerprints } from '../../core/gossip/announcements.ts';
+import type { Fingerprints } from '../../core/gossip/contract.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { ClusterOptions as GossipOptions } from '../../core/runtime/contract.ts';
