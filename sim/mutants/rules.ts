@@ -41,6 +41,19 @@ export const RULES: readonly Mutant[] = [
     }),
   },
   {
+    name: 'shared settings are not announced',
+    what: 'a node withdraws its fingerprints, so its peers cannot notice a difference',
+    catchers: ['liveness: announcements'],
+    seeds: 2,
+    options: { nodes: 2, clients: 1, safetySecs: 10, liars: 0, older: 0, reloadsPerHour: 0 },
+    build: onStep((step, { machine }) => (now, input) => {
+      const effects = step(now, input);
+      if (input.kind !== 'boot' && input.kind !== 'configure') return effects;
+      const policy = { ...machine.policy, fingerprints: {} };
+      return [...effects, ...step(now, { kind: 'configure', policy })];
+    }),
+  },
+  {
     name: 'two nodes renew one order',
     what: 'a node that hears of a renewal under way has the certificate made as well',
     catchers: ['leases', 'one-certificate'],
