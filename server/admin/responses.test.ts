@@ -128,6 +128,8 @@ test('responses about the cluster match their schemas', () => {
     const b = await start('b', { gossip: { peers: [a.url] } });
     await b.ready();
     await poll(api, '/admin/gossip/status', ({ members }) => members[0]?.lagEvents);
+    for (const member of [a, b]) member.announce({ base_url: member.url });
+    await poll(api, '/admin/gossip/status', ({ settingsDrift }) => settingsDrift[0]);
     const ofB = new ApiClient(b.url, coverage, b.asHost('GET', '/admin/gossip/identity'));
     await api.ok('POST', '/admin/gossip/register', await ofB.ok('GET', '/admin/gossip/identity'));
     await api.fails('conflict', 'POST', '/admin/gossip/remove', { node: a.node });

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freeStablePort } from '../../bench/rig/ports.ts';
 import type { LogPolicy } from '../../core/contract/log.ts';
+import type { Fingerprints } from '../../core/gossip/contract.ts';
 import type { GossipConfig } from '../../io/config/index.ts';
 import { readConfig } from '../../io/config/index.ts';
 import { sharedSettings } from '../../io/config/shared.ts';
@@ -123,6 +124,11 @@ export class Member {
     this.authorities = parts.authorities;
     this.#policy = policy;
     this.metrics = exposition(parts.metrics, parts.engine);
+  }
+
+  /** Reloads the node with these fingerprints of its shared settings. */
+  announce(fingerprints: Fingerprints): void {
+    this.engine.configure({ ...this.#policy, fingerprints }, undefined);
   }
 
   /** Starts a node; with `port` it takes the place of one that was there. */
