@@ -56,3 +56,14 @@ tests:
           - { labels: '{alertname="AkamuNodeBehind",peer="gone"}', value: 1 }
           - { labels: '{alertname="AkamuClocksDiffer",peer="gone"}', value: 1 }
       - { expr: ALERTS, eval_time: 22m, exp_samples: [] }
+
+  - name: a lasting difference in settings fires an alert, and a rolling reload does not
+    interval: 1m
+    input_series:
+      - { series: 'akamu_gossip_peer_setting_differs{instance="a",peer="b",setting="base_url"}', values: '1x20 stale' }
+      - { series: 'akamu_gossip_peer_setting_differs{instance="a",peer="c",setting="base_url"}', values: '_x10 1x3 stale' }
+    promql_expr_test:
+      - expr: 'count by (alertname, peer, setting) (ALERTS{alertstate="firing"})'
+        eval_time: 13m
+        exp_samples: [{ labels: '{alertname="AkamuSettingsDiffer",peer="b",setting="base_url"}', value: 1 }]
+      - { expr: ALERTS, eval_time: 22m, exp_samples: [] }

@@ -40,8 +40,8 @@ import { announce, loadMembers, receiveHandshake, register } from './handshake.t
 import { Maintenance } from './maintenance.ts';
 import { Membership, type MembershipOptions, type MembershipView } from './membership.ts';
 import { Peers } from './peers.ts';
-import { reinstate, replace } from './replacement.ts';
 import { protocolNames } from './protocol.ts';
+import { reinstate, replace } from './replacement.ts';
 import { type RoundOptions, Rounds } from './rounds.ts';
 import {
   answerRequest,

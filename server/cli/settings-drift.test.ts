@@ -70,7 +70,10 @@ test('reload, status, console and metrics name the setting and the node until bo
   write(0, true, SECRETS[1]);
   const reloaded = await akamu(0, 'reload');
   assert.is(reloaded.code, 0);
-  assert.match(unwrapped(reloaded.out), `server.external_account_required is not the same on ${urls[1]}`);
+  assert.match(
+    unwrapped(reloaded.out),
+    `server.external_account_required is not the same on ${urls[1]}`,
+  );
   await untilLogged(1, 'shared settings differ between nodes');
 
   const [text, json] = [
