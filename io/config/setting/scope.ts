@@ -38,8 +38,8 @@ const SCOPES: Table = {
   'tls.client_auth': { shared: 'required', perNode: 'ca_files' },
   gossip: {
     shared: 'tombstone_ttl_secs ownership_ttl_secs',
-    perNode: `peers listen_addr advertise_url interval_secs fan_out clock_skew_tolerance_secs
-      gossip_envelope_max_age_secs`,
+    perNode: `peers discovery listen_addr advertise_url interval_secs fan_out
+      clock_skew_tolerance_secs gossip_envelope_max_age_secs`,
   },
   mtc: {
     shared: 'enabled trust_anchor_id',
