@@ -16,6 +16,8 @@ export interface Gauges {
   readonly leases: number;
   /** By member: the writes that it is known to have and this node lacks. */
   readonly lags: ReadonlyMap<string, number>;
+  /** When a sync with any peer last succeeded, if one has. */
+  readonly syncedMonoMs: number | undefined;
   /** Why the issuance log is stalled, if it is. */
   readonly logStopped: string | undefined;
 }
@@ -42,6 +44,7 @@ export class Node extends Runtime<Akamu, Command> {
       position: replica.seq,
       leases: leases?.size ?? 0,
       lags: lags(this.context),
+      syncedMonoMs: this.context.gossip?.peers.syncedMonoMs,
       logStopped: stoppedLog(this.context),
     };
   }

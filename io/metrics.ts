@@ -149,6 +149,11 @@ export const METRICS = {
     help: "1 while the peer's value of a shared setting differs from this node's.",
     labels: { peer: 128, setting: 128 },
   },
+  akamu_gossip_last_sync_age_seconds: {
+    type: 'gauge',
+    help: 'Time since the last successful sync with any peer; 0 on a node without peers.',
+    labels: {},
+  },
   akamu_gossip_leases: {
     type: 'gauge',
     help: 'Orders and authorizations that a node has claimed and is working on.',

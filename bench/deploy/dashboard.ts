@@ -42,6 +42,7 @@ const PANEL_TITLES: { readonly [name in MetricName]: string } = {
   akamu_gossip_peer_lag_events: 'Replication lag',
   akamu_gossip_peer_clock_skew_seconds: 'Clock skew',
   akamu_gossip_peer_setting_differs: 'Settings that differ',
+  akamu_gossip_last_sync_age_seconds: 'Time since the last sync',
   akamu_gossip_leases: 'Active leases',
   akamu_gossip_sealed_bytes_total: 'Gossip traffic',
   akamu_gossip_refusals_total: 'Rejected peer messages',

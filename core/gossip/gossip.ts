@@ -77,7 +77,7 @@ export class Gossip {
   // Views of the state. Only `step` changes it.
   readonly membership: MembershipView;
   readonly rounds: Pick<Rounds, 'seenBy' | 'isReachable' | 'live'>;
-  readonly peers: Pick<Peers, 'statusOf' | 'isLegacy' | 'isAvailable'>;
+  readonly peers: Pick<Peers, 'statusOf' | 'isLegacy' | 'isAvailable' | 'syncedMonoMs'>;
   readonly #membership: Membership;
   readonly #rounds: Rounds;
   readonly #peers: Peers;
@@ -320,6 +320,7 @@ export class Gossip {
     this.#logFirstContacts(node);
     if (serves && !this.#hasServed) this.#lines.log('info', 'node is ready to serve requests');
     this.#hasServed = serves;
+    this.#peers.watchClock(node.now);
     const reason = this.#rounds.isRoundDue(monoMs) ? 'round' : 'news';
     const due = membership.isPassive ? [] : this.#rounds.due(monoMs, vector);
     for (const peer of due) this.#peers.sync(peer, out, reason);

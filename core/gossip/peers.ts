@@ -3,6 +3,7 @@
 // Invariant: nothing here is durable. It is all learned again after a restart.
 
 import { LIMITS } from '../lib/limits.ts';
+import type { Now } from '../lib/time.ts';
 import { Barrier } from './barrier.ts';
 import type { Sync, SyncResult } from './contract.ts';
 import type { Effects } from './effects.ts';
@@ -18,6 +19,8 @@ export interface PeerStatus {
 }
 
 const UNKNOWN: PeerStatus = {};
+/** A wall clock that moves this far from the monotonic one between two ticks has been set. */
+const CLOCK_STEP_MS = 2_000;
 
 export class Peers {
   readonly barrier = new Barrier();
@@ -28,10 +31,18 @@ export class Peers {
   readonly #legacy = new Map<string, string | undefined>();
   /** Members that did not answer a call of the application, and have not been heard since. */
   readonly #unresponsive = new Set<string>();
+  #syncedMonoMs: number | undefined;
+  /** The wall clock minus the monotonic clock at the last tick. */
+  #clockOffsetMs: number | undefined;
 
   constructor(membership: Membership, rounds: Rounds) {
     this.#membership = membership;
     this.#rounds = rounds;
+  }
+
+  /** When a sync with any peer last succeeded; undefined if none has in this process. */
+  get syncedMonoMs(): number | undefined {
+    return this.#syncedMonoMs;
   }
 
   statusOf(peer: string): PeerStatus {
@@ -61,6 +72,14 @@ export class Peers {
     this.#legacy.set(peer, this.statusOf(peer).origin);
   }
 
+  /** Ends all back-offs when our clock is set, because peers may have rejected its old time. */
+  watchClock({ wallMs, monoMs }: Now): void {
+    const offsetMs = wallMs - monoMs;
+    const stepMs = Math.abs(offsetMs - (this.#clockOffsetMs ?? offsetMs));
+    this.#clockOffsetMs = offsetMs;
+    if (stepMs >= CLOCK_STEP_MS) this.#rounds.lookAgain();
+  }
+
   /** A sync got no response, or its response was rejected. */
   failed(peer: string, monoMs: number, isRejected = false): void {
     this.#rounds.failed(peer, monoMs, isRejected);
@@ -85,6 +104,8 @@ export class Peers {
       if (isResponse) this.failed(peer, monoMs, followUp === 'reject');
       return;
     }
+    // A request need not bring what we lack, but a passive node asks for that only when called.
+    if (isResponse || this.#membership.isPassive) this.#syncedMonoMs = monoMs;
     if (isResponse) {
       this.#membership.left(peer);
       this.#rounds.answered(peer, monoMs);

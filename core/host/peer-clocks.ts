@@ -1,8 +1,10 @@
 // Tracks the clocks of peers, and decides when this node's own clock is the wrong one. Such a node
-// is not ready, because it would issue certificates with the wrong validity period.
-// Invariant: a single peer cannot take a node out of service.
+// is not ready, because it would issue certificates with the wrong validity period, or answer from
+// stale data if the clock has cut it off (clock-cutoff.ts).
+// Invariant: a single peer cannot take a node out of service while another peer agrees with it.
 
 import type { Now } from '../lib/time.ts';
+import { ClockCutoff } from './clock-cutoff.ts';
 
 /** Certificates are backdated by an hour, so a smaller error is harmless. */
 const WRONG_SECS = 600;
@@ -10,17 +12,20 @@ const WRONG_SECS = 600;
 const MIN_PEERS = 2;
 
 export class PeerClocks {
+  readonly cutoff: ClockCutoff = new ClockCutoff();
   /** A peer's wall clock minus our monotonic clock. It stays valid when our wall clock is set. */
   readonly #offsetsMs = new Map<string, number>();
 
-  /** A sync response has just arrived with the peer's time. */
+  /** A sync message has just arrived with the peer's time. */
   observe(peer: string, theirMs: number, now: Now): void {
     this.#offsetsMs.set(peer, theirMs - now.monoMs);
+    this.cutoff.observe(peer, theirMs, now);
   }
 
   /** Drops the clocks of all other nodes. */
   keep(members: ReadonlySet<string>): void {
     for (const peer of this.#offsetsMs.keys()) if (!members.has(peer)) this.#offsetsMs.delete(peer);
+    this.cutoff.keep(members);
   }
 
   /** How far each peer is ahead of us, in whole seconds. */
@@ -28,8 +33,13 @@ export class PeerClocks {
     return new Map([...this.#offsetsMs].map(([peer, ms]) => [peer, secsAhead(ms, now)]));
   }
 
-  /** The reason to reject clients, if all peers agree on a time that is far from ours. */
+  /** The reason to reject clients, if there is one. */
   fault(now: Now): string | undefined {
+    return this.cutoff.fault ?? this.#outlier(now);
+  }
+
+  /** All peers agree on a time that is far from ours, even if we can still sync with them. */
+  #outlier(now: Now): string | undefined {
     if (this.#offsetsMs.size < MIN_PEERS) return undefined;
     const min = secsAhead(Math.min(...this.#offsetsMs.values()), now);
     const max = secsAhead(Math.max(...this.#offsetsMs.values()), now);

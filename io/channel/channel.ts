@@ -4,6 +4,7 @@
 // ChannelRefusal.
 
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
+import type { FreshnessLimits } from '../../core/host/freshness.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { NodeKeys } from '../identity/node-keys.ts';
 import type { Content } from './content.ts';
@@ -12,6 +13,8 @@ import type { RefusalName } from './refusal.ts';
 export const NODE_ID_HEADER = 'X-Akamu-Node-Id';
 /** Carries `Channel.boot` on every response on the gossip paths, including errors. */
 export const BOOT_HEADER = 'X-Akamu-Boot';
+/** On a sync response: the responder saw the caller's clock jump. Legacy peers ignore it. */
+export const CLOCK_JUMP_HEADER = 'X-Akamu-Clock-Jump';
 /** Media type of sealed requests and responses. */
 export const SEALED_TYPE = 'application/pkcs7-mime';
 /** Media type of fast-channel requests and responses. */
@@ -22,11 +25,7 @@ export const INTRODUCTION_TYPE = 'application/json';
 /** Maximum body size of a fast-channel request or response. */
 export const FAST_BYTES: number = 2 * 1024 * 1024;
 
-export interface ChannelLimits {
-  /** How far a message's issue time may be ahead of our clock. */
-  readonly skewToleranceMs: number;
-  /** How far it may be behind our clock; capped by `skewToleranceMs`. */
-  readonly maxAgeMs: number;
+export interface ChannelLimits extends FreshnessLimits {
   /** Maximum body size. The HTTP layer enforces it too. */
   readonly sealedBytes: number;
   /** Maximum content size after decompression. */
@@ -41,6 +40,8 @@ export interface ChannelOptions {
   readonly boot?: string;
   /** Wall clock, Unix ms. */
   readonly nowMs: () => number;
+  /** Monotonic clock, ms. The process's by default. */
+  readonly monoMs?: () => number;
   readonly limits: ChannelLimits;
   /** Called once if the worker thread exits unexpectedly, which leaves the channel unusable. */
   readonly died?: (error: Error) => void;
@@ -58,6 +59,8 @@ export interface Sent {
 export interface Asked {
   /** Node id of the sender. */
   readonly from: string;
+  /** The sender's wall clock when it sealed the request, Unix ms. */
+  readonly issueMs: number;
   readonly ask: Json;
   readonly push: Json | null;
 }

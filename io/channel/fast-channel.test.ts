@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert';
 import type { Json } from '../../core/lib/json.ts';
 import { rotateKemKey } from '../identity/node-keys.ts';
 import { FAST_BYTES, type FastCall, type Sent } from './channel.ts';
+import { KEY_LIFETIME_MS } from './session-keys.ts';
 import {
   ALICE,
   BOB,
@@ -135,16 +136,41 @@ test('when the caller has started anew its old calls are refused', async () => {
 
 test('a fast call held back, or of a node whose clock is wrong, is refused as a sealed one is', async () => {
   const [alice, bob] = await pair();
-  const [early, late] = [
-    await bob.sealFast(alice.node, OTHER),
-    await bob.sealFast(alice.node, OTHER),
-  ];
+  const late = await bob.sealFast(alice.node, OTHER);
   for (const offMs of [-LIMITS.skewToleranceMs - 1, LIMITS.maxAgeMs + 1]) {
+    clock.ms = NOW;
+    const { body } = await bob.sealFast(alice.node, OTHER);
     clock.ms = NOW + offMs;
-    await refused('freshness', () => alice.openFast(bob.node, early.body));
+    await refused('freshness', () => alice.openFast(bob.node, body));
+    clock.ms = NOW;
+    await refused('replay', () => alice.openFast(bob.node, body));
   }
   clock.ms = NOW + LIMITS.maxAgeMs;
   assert.equal((await alice.openFast(bob.node, late.body)).call, OTHER);
+});
+
+test('a call that is held back expires with its key, while the wall clock shows no delay', async () => {
+  const [alice, bob] = await pair();
+  const [early, late] = [
+    await bob.sealFast(alice.node, CALL),
+    await bob.sealFast(alice.node, CALL),
+  ];
+  clock.monoMs = KEY_LIFETIME_MS - 1;
+  await exchange(bob, alice);
+  await callFast(bob, alice);
+  assert.equal((await alice.openFast(bob.node, early.body)).call, CALL);
+  clock.monoMs = KEY_LIFETIME_MS;
+  await refused('no-fast-key', () => alice.openFast(bob.node, late.body));
+  await callFast(bob, alice);
+});
+
+test('a sealed sync replaces a key that has expired', async () => {
+  const [alice, bob] = await pair();
+  clock.monoMs = KEY_LIFETIME_MS;
+  await refused('no-fast-key', () => callFast(bob, alice));
+  await exchange(bob, alice);
+  await callFast(bob, alice);
+  await callFast(alice, bob);
 });
 
 test('what is too large for the fast channel is not sent over it', async () => {

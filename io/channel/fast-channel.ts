@@ -4,8 +4,8 @@
 // issue time (8, Unix ms), ciphertext, tag (16). Response: ciphertext, tag.
 // Keys are derived per pair of boot ids and per direction. The nonce is the request's sequence
 // number, also for its single response. Nonces never repeat under a key, because numbers only
-// increase within a boot. A key lives no longer than the in-memory replay window, and expires soon
-// after the caller replaces the KEM key that delivered it.
+// increase within a boot. A key lives no longer than the in-memory replay window, and expires
+// within minutes (session-keys.ts).
 
 import {
   createCipheriv,
@@ -13,13 +13,15 @@ import {
   createSecretKey,
   hkdfSync,
   type KeyObject,
-  randomBytes,
 } from 'node:crypto';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
-import { fromBase64Url, toBase64Url } from '../../core/lib/bytes.ts';
+import type { FreshnessLimits } from '../../core/host/freshness.ts';
+import { fromBase64Url } from '../../core/lib/bytes.ts';
+import type { Now } from '../../core/lib/time.ts';
 import { wordAt } from './content.ts';
 import { refuse } from './refusal.ts';
-import { type FreshnessLimits, ReplayGuard, requireFresh } from './replay-guard.ts';
+import { ReplayGuard, requireFresh } from './replay-guard.ts';
+import { type SessionKey, SessionKeys } from './session-keys.ts';
 
 const VERSION = 1;
 const ID_BYTES = 4;
@@ -29,15 +31,10 @@ const ISSUED_AT = NUMBER_AT + 8;
 const HEAD_BYTES = ISSUED_AT + 8;
 const TAG_BYTES = 16;
 const KEY_BYTES = 32;
-/** Keys kept per peer, which may rotate its KEM key several times between calls. */
-const MAX_KEYS = 8;
-/** How long a peer's old session key stays valid after it rotates its KEM key. */
-const FORMER_KEY_MS = 60_000;
 
 /** The session parameters that a peer sent in a sealed message. */
 export interface Handed {
   readonly boot: string;
-  readonly issueMs: number;
   /** 32 bytes, base64url. */
   readonly fastKey: string;
 }
@@ -56,26 +53,22 @@ interface Keys {
   readonly prefix: Buffer;
   readonly request: KeyObject;
   readonly answer: KeyObject;
-  /** When these keys expire, Unix ms. */
-  readonly untilMs: number;
 }
 
 interface Peer {
   readonly handed: Handed;
   /** For our requests to the peer. Undefined once it appears to have restarted. */
   asking: Keys | undefined;
-  /** For the peer's requests, newest first. Using a key discards the older ones. */
-  answering: readonly Keys[];
+  /** For the peer's requests, derived on first use from each key that we have issued. */
+  readonly answering: WeakMap<SessionKey, Keys>;
 }
 
 export class FastChannel {
   readonly #node: string;
   readonly #boot: string;
   readonly #limits: FreshnessLimits;
-  readonly #secret = new Uint8Array(randomBytes(KEY_BYTES));
+  readonly #issued = new SessionKeys();
   readonly #peers = new Map<string, Peer>();
-  /** Each peer's KEM key, under which its session key is delivered. */
-  #kemKeys: ReadonlyMap<string, string> = new Map();
   /** Last sequence number per peer. Never reset, since boot ids can arrive out of order. */
   readonly #sent = new Map<string, number>();
   readonly #replays = new ReplayGuard();
@@ -88,10 +81,8 @@ export class FastChannel {
   }
 
   /** The session key that `peer` uses to call this node, base64url. */
-  keyFor(peer: string): string {
-    const info = `akamu fast key v1 ${this.#node} ${peer}`;
-    const salt = this.#kemKeys.get(peer) ?? '';
-    return toBase64Url(new Uint8Array(hkdfSync('sha256', this.#secret, salt, info, KEY_BYTES)));
+  keyFor(peer: string, now: Now): string {
+    return this.#issued.issue(peer, now);
   }
 
   /** Records the session parameters from a sealed message. */
@@ -101,7 +92,7 @@ export class FastChannel {
     if (isSame && known.asking !== undefined) return;
     const asking = keysOf(handed.fastKey, this.#self, { node: peer, boot: handed.boot });
     const isOfBoot = known?.handed.boot === handed.boot;
-    const answering = isOfBoot ? known.answering : [this.#answering(peer, handed)];
+    const answering = isOfBoot ? known.answering : new WeakMap<SessionKey, Keys>();
     this.#peers.set(peer, { handed, asking, answering });
   }
 
@@ -117,18 +108,8 @@ export class FastChannel {
   }
 
   /** Updates the member list. A peer whose KEM key changed gets a new session key. */
-  members(members: Iterable<NodeDescriptor>, removed: readonly string[], nowMs: number): void {
-    const kemKeys = new Map([...members].map(({ node, kem }) => [node, kem]));
-    const renewed = [...this.#peers].filter(([peer]) => {
-      return kemKeys.get(peer) !== this.#kemKeys.get(peer);
-    });
-    this.#kemKeys = kemKeys;
-    for (const [peer, known] of renewed) {
-      const former = known.answering.map((keys) => {
-        return { ...keys, untilMs: Math.min(keys.untilMs, nowMs + FORMER_KEY_MS) };
-      });
-      known.answering = [this.#answering(peer, known.handed), ...former].slice(0, MAX_KEYS);
-    }
+  members(members: Iterable<NodeDescriptor>, removed: readonly string[], now: Now): void {
+    this.#issued.members(new Map([...members].map(({ node, kem }) => [node, kem])), now);
     this.#replays.forget(removed);
     for (const peer of removed) {
       this.#peers.delete(peer);
@@ -156,11 +137,11 @@ export class FastChannel {
     return { body: Buffer.concat([head, ciphertext, tag]), due };
   }
 
-  /** Fails with `no-fast-key`, `decryption`, `freshness` or `replay`. */
+  /** Fails with `no-fast-key`, `decryption`, `replay` or `freshness`. */
   open(
     peer: string,
     body: Uint8Array,
-    nowMs: number,
+    now: Now,
   ): { readonly content: Uint8Array; readonly due: Pending } {
     const known = this.#peers.get(peer);
     if (known === undefined)
@@ -170,16 +151,17 @@ export class FastChannel {
     if (read === undefined)
       return refuse('decryption', 'it is too short or has an unsupported version');
     const { number, issueMs } = read;
-    const { boot } = known.handed;
-    const at = known.answering.findIndex(({ prefix }) => prefix.compare(body, 0, NUMBER_AT) === 0);
-    const keys = known.answering[at];
-    if (keys === undefined || keys.untilMs <= nowMs) {
-      return refuse('no-fast-key', 'the key has changed, or the node has restarted');
+    const key = this.#issued.valid(peer, now).find((each) => {
+      return this.#answering(peer, known, each).prefix.compare(body, 0, NUMBER_AT) === 0;
+    });
+    if (key === undefined) {
+      return refuse('no-fast-key', 'the key has expired, or the node has restarted');
     }
+    const keys = this.#answering(peer, known, key);
     const content = decrypt(keys.request, number, head, body.subarray(HEAD_BYTES));
-    known.answering = known.answering.slice(0, at + 1);
-    requireFresh(issueMs, nowMs, this.#limits);
-    if (!this.#replays.accept(peer, boot, number, issueMs)) return refuse('replay', `${number}`);
+    this.#issued.used(peer, key);
+    this.#replays.accept(peer, known.handed.boot, number);
+    requireFresh(issueMs, now.wallMs, this.#limits);
     const tag = body.slice(-TAG_BYTES);
     return { content, due: { peer, key: keys.answer, number, tag } };
   }
@@ -188,8 +170,13 @@ export class FastChannel {
     return { node: this.#node, boot: this.#boot };
   }
 
-  #answering(peer: string, { boot }: Handed): Keys {
-    return keysOf(this.keyFor(peer), { node: peer, boot }, this.#self);
+  #answering(peer: string, { handed, answering }: Peer, key: SessionKey): Keys {
+    let keys = answering.get(key);
+    if (keys === undefined) {
+      keys = keysOf(key.secret, { node: peer, boot: handed.boot }, this.#self);
+      answering.set(key, keys);
+    }
+    return keys;
   }
 }
 
@@ -219,7 +206,6 @@ function keysOf(handedKey: string, caller: Party, called: Party): Keys {
     prefix: Buffer.concat([Uint8Array.of(VERSION), derive('id', ID_BYTES), ...boots], NUMBER_AT),
     request: createSecretKey(derive('request', KEY_BYTES)),
     answer: createSecretKey(derive('answer', KEY_BYTES)),
-    untilMs: Number.POSITIVE_INFINITY,
   };
 }
 

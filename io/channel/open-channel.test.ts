@@ -62,12 +62,12 @@ test('an ask and its page, large ones in the thread, arrive as they were', async
   const [alice, bob] = await sharedPair();
   const sent = await alice.sealAsk(bob.node, { cursor: null }, PAGE);
   const asked = await bob.openAsk(alice.node, sent.body);
-  assert.equal(asked, { from: alice.node, ask: { cursor: null }, push: PAGE });
+  assert.equal(asked, { from: alice.node, issueMs: NOW, ask: { cursor: null }, push: PAGE });
   const body = await bob.sealAnswer(asked, PAGE);
   assert.equal(await alice.openAnswer(sent, bob.node, body), PAGE);
 });
 
-test('of two clocks ten minutes apart, the node that is ahead refuses all that the other says', async () => {
+test("with a maximum age of five minutes, a node ten minutes ahead rejects all of its peer's messages", async () => {
   const usual = { ...LIMITS, skewToleranceMs: 604_800_000, maxAgeMs: 300_000 };
   const ahead = channelOf(ALICE, [BOB.descriptor], usual);
   const behind = channelOf(BOB, [ALICE.descriptor], usual);

@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
 import type { Json } from '../../core/lib/json.ts';
+import type { Now } from '../../core/lib/time.ts';
 import { Admission, type Hello } from '../../core/runtime/admission.ts';
 import { clusterKey } from '../identity/cluster-key.ts';
 import { readDescriptor } from '../identity/descriptor.ts';
@@ -66,6 +67,7 @@ class ThreadedChannel implements Channel {
   readonly boot: string;
   #descriptor: NodeDescriptor;
   readonly #nowMs: () => number;
+  readonly #monoMs: () => number;
   readonly #limits: ChannelLimits;
   readonly #identityKey: Uint8Array;
   readonly #thread: SealingThread;
@@ -81,7 +83,8 @@ class ThreadedChannel implements Channel {
   readonly #counts = { sealed: 0, opened: 0, bytesOut: 0, bytesIn: 0 };
   readonly #refused: { [name in RefusalName]: number };
 
-  constructor({ keys, clusterSecret, boot, nowMs, limits, died, outdated }: ChannelOptions) {
+  constructor(options: ChannelOptions) {
+    const { keys, clusterSecret, boot, nowMs, monoMs, limits, died, outdated } = options;
     this.#admission = new Admission({
       descriptor: () => this.#descriptor,
       outdated: (later) => outdated?.(later),
@@ -91,6 +94,7 @@ class ThreadedChannel implements Channel {
     this.boot = boot ?? toBase64Url(randomBytes(BOOT_BYTES));
     if (!BOOT.test(this.boot)) throw new RangeError('a boot id is 16 bytes in base64url');
     this.#nowMs = nowMs;
+    this.#monoMs = monoMs ?? (() => performance.now());
     this.#limits = limits;
     this.#identityKey = clusterKey(clusterSecret, 'identity');
     this.#fast = new FastChannel(this.node, this.boot, limits);
@@ -120,7 +124,7 @@ class ThreadedChannel implements Channel {
     }
     this.#admission.setMembers(authentic, removed, farewells);
     const genuine = this.#admission.members;
-    this.#fast.members(genuine.values(), removed, this.#nowMs());
+    this.#fast.members(genuine.values(), removed, this.#now());
     for (const node of this.#heardBoots.keys()) {
       if (!genuine.has(node)) this.#heardBoots.delete(node);
     }
@@ -142,9 +146,9 @@ class ThreadedChannel implements Channel {
     return this.#counted(async () => {
       const from = this.#senderOf(header, 'request');
       const hash = bodyHash(body);
-      const { content, boot } = await this.#open('ask', from, '', body);
+      const { content, boot, issueMs } = await this.#open('ask', from, '', body);
       const { ask, push } = membersOf(content, ['ask', 'push']);
-      const asked = { from, ask: ask!, push: push! };
+      const asked = { from, issueMs, ask: ask!, push: push! };
       this.#askedOf.set(asked, { hash, boot });
       return asked;
     });
@@ -193,7 +197,7 @@ class ThreadedChannel implements Channel {
     return this.#counted(async () => {
       const from = this.#senderOf(header, 'request');
       requireSize(body, FAST_BYTES);
-      const { content, due } = this.#fast.open(from, body, this.#nowMs());
+      const { content, due } = this.#fast.open(from, body, this.#now());
       const asked = { from, call: readFastCall(await this.#unpack(content)) };
       this.#opened(body);
       this.#dueFast.set(asked, due);
@@ -272,7 +276,8 @@ class ThreadedChannel implements Channel {
     inAnswerTo: string,
     content: Json,
   ): Promise<Uint8Array> {
-    const outgoing = { kind, to, toBoot, inAnswerTo, fastKey: this.#fast.keyFor(to) };
+    const fastKey = this.#fast.keyFor(to, this.#now());
+    const outgoing = { kind, to, toBoot, inAnswerTo, fastKey };
     const task = ['seal', outgoing, JSON.stringify(content), this.#nowMs()] as const;
     return this.#sealed((await this.#thread.run(task)) as Uint8Array, this.#limits.sealedBytes);
   }
@@ -282,7 +287,7 @@ class ThreadedChannel implements Channel {
     from: string,
     inAnswerTo: string,
     body: Uint8Array,
-  ): Promise<{ readonly content: Json; readonly boot: string }> {
+  ): Promise<{ readonly content: Json; readonly boot: string; readonly issueMs: number }> {
     const task = ['open', { kind, from, inAnswerTo }, body, this.#nowMs()] as const;
     const { content, ...handed } = (await this.#thread.run(task)) as Incoming;
     // The peer may have been removed while the thread was working.
@@ -291,7 +296,7 @@ class ThreadedChannel implements Channel {
     this.#heardBoots.delete(from);
     const json = parseContent(content);
     this.#opened(body);
-    return { content: json, boot: handed.boot };
+    return { content: json, boot: handed.boot, issueMs: handed.issueMs };
   }
 
   #senderOf(header: string | undefined, what: 'request' | 'response'): string {
@@ -299,6 +304,10 @@ class ThreadedChannel implements Channel {
     const rejection = this.#admission.rejection(header, what);
     if (rejection !== undefined) refuse(rejection === 'removed' ? 'removed' : 'sender', header);
     return header;
+  }
+
+  #now(): Now {
+    return { wallMs: this.#nowMs(), monoMs: this.#monoMs() };
   }
 
   #bootOf(peer: string): string {

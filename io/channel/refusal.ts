@@ -9,8 +9,8 @@ export type RefusalName =
   | 'decryption'
   | 'recipient'
   | 'boot'
-  | 'freshness'
   | 'replay'
+  | 'freshness'
   | 'size'
   | 'decoding'
   | 'unbound'
@@ -31,8 +31,8 @@ export const REFUSALS: {
   recipient: { status: 421, line: 'gossip: message is addressed to another node' },
   /** The message lacks our current boot id. This prevents replays across a restart. */
   boot: { status: 409, line: 'gossip: message was sent before this node restarted' },
-  freshness: { status: 412, line: 'gossip: message timestamp is out of range; check the clocks' },
   replay: { status: 425, line: 'gossip: duplicate message' },
+  freshness: { status: 412, line: 'gossip: message timestamp is out of range; check the clocks' },
   size: { status: 413, line: 'gossip: message is too large' },
   decoding: { status: 415, line: 'gossip: message is authentic but malformed' },
   /** The response does not match the request. */
@@ -58,12 +58,15 @@ export class ChannelRefusal extends Error {
   override readonly name = 'ChannelRefusal';
   readonly refusal: RefusalName;
   readonly detail: string;
+  /** For `freshness`: the authenticated issue time of the message, Unix ms. */
+  readonly issueMs: number | undefined;
 
-  constructor(refusal: RefusalName, detail = '') {
+  constructor(refusal: RefusalName, detail = '', issueMs?: number) {
     const { line } = REFUSALS[refusal];
     super(detail === '' ? line : `${line}: ${detail}`);
     this.refusal = refusal;
     this.detail = detail;
+    this.issueMs = issueMs;
   }
 
   /** The HTTP status for the peer. */

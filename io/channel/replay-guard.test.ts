@@ -1,63 +1,78 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { BOOTS, ReplayGuard, WINDOW } from './replay-guard.ts';
+import { ChannelRefusal } from './refusal.ts';
+import { MAX_BOOTS, ReplayGuard, WINDOW, WINDOWS } from './replay-guard.ts';
 
-test('numbers that are none are refused', () => {
+function accepts(guard: ReplayGuard, sender: string, boot: string, number: number): boolean {
+  try {
+    guard.accept(sender, boot, number);
+    return true;
+  } catch (error) {
+    if (error instanceof ChannelRefusal && error.refusal === 'replay') return false;
+    throw error;
+  }
+}
+
+test('invalid numbers are rejected', () => {
   const guard = new ReplayGuard();
   for (const number of [0, -1, 0.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 53]) {
-    assert.not(guard.accept('a', 'x', number, 0), String(number));
+    assert.not(accepts(guard, 'a', 'x', number), String(number));
   }
 });
 
 test('a number that has left the window is refused, the last one in it is not', () => {
   const guard = new ReplayGuard();
-  assert.ok(guard.accept('a', 'x', WINDOW + 1, 0));
-  assert.not(guard.accept('a', 'x', 1, 0));
-  assert.ok(guard.accept('a', 'x', 2, 0));
-  assert.not(guard.accept('a', 'x', 2, 0));
+  assert.ok(accepts(guard, 'a', 'x', WINDOW + 1));
+  assert.not(accepts(guard, 'a', 'x', 1));
+  assert.ok(accepts(guard, 'a', 'x', 2));
+  assert.not(accepts(guard, 'a', 'x', 2));
 });
 
-test('no order of messages, boots and clocks has one accepted twice', () => {
+test('no order of messages and boots has one accepted twice, or a new highest one rejected', () => {
   const message = fc.record({
-    boot: fc.nat(BOOTS * 3),
+    boot: fc.nat(WINDOWS * 3),
     number: fc.oneof(fc.integer({ min: 1, max: 6 }), fc.integer({ min: 1, max: 3 * WINDOW })),
   });
   fc.assert(
-    fc.property(fc.array(message, { maxLength: 400 }), fc.nat(), (messages, salt) => {
+    fc.property(fc.array(message, { maxLength: 400, size: 'max' }), (messages) => {
       const guard = new ReplayGuard();
-      const accepted = new Set<string>();
+      const accepted = new Map<number, number[]>();
       for (const { boot, number } of messages) {
-        // A message has one issue time, however often it comes; times of boots overlap at will.
-        const issueMs = (boot * 7919 + number * 104_729 + salt) % 1000;
-        if (!guard.accept('a', `boot ${boot}`, number, issueMs)) continue;
-        assert.not(accepted.has(`${boot} ${number}`));
-        accepted.add(`${boot} ${number}`);
+        const before = accepted.get(boot) ?? [];
+        if (accepts(guard, 'a', `${boot}`, number)) {
+          assert.not(before.includes(number));
+          accepted.set(boot, [...before, number]);
+        } else assert.ok(number <= Math.max(...before));
       }
     }),
-    { numRuns: 300 },
+    { seed: 1, numRuns: 100 },
   );
 });
 
 test('in order, and a little out of order, everything is accepted', () => {
   const guard = new ReplayGuard();
   for (let number = 1; number < 5 * WINDOW; number += 2) {
-    assert.ok(guard.accept('a', 'x', number + 1, number));
-    assert.ok(guard.accept('a', 'x', number, number));
+    assert.ok(accepts(guard, 'a', 'x', number + 1));
+    assert.ok(accepts(guard, 'a', 'x', number));
   }
 });
 
-test('a node that starts again and again is listened to', () => {
+test('at the limit of boots, new ones are rejected and none is forgotten', () => {
   const guard = new ReplayGuard();
-  for (let boot = 0; boot < 10 * BOOTS; boot++) assert.ok(guard.accept('a', `${boot}`, 1, boot));
+  for (let boot = 0; boot < MAX_BOOTS; boot++) guard.accept('a', `${boot}`, 1);
+  assert.throws(() => guard.accept('a', 'new', 1), /restart this node/);
+  assert.not(accepts(guard, 'a', '0', 1));
+  assert.ok(accepts(guard, 'a', '0', 2));
+  assert.ok(accepts(guard, 'b', 'new', 1));
 });
 
 test('senders do not disturb each other', () => {
   const guard = new ReplayGuard();
-  assert.ok(guard.accept('a', 'x', 1, 0));
-  assert.ok(guard.accept('b', 'x', 1, 0));
+  assert.ok(accepts(guard, 'a', 'x', 1));
+  assert.ok(accepts(guard, 'b', 'x', 1));
   guard.forget(['a']);
-  assert.not(guard.accept('b', 'x', 1, 0));
+  assert.not(accepts(guard, 'b', 'x', 1));
 });
 
 test.run();

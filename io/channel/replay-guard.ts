@@ -1,71 +1,67 @@
-// Replay and freshness checks for peer messages. The caller supplies the time.
+// Replay and freshness checks for peer messages.
 // A message carries its sender's boot id and a sequence number. We keep a sliding window of numbers
-// per boot (RFC 4303 §3.4.3) and a few boots per sender. When a boot is evicted, its latest issue
-// time becomes a lower bound for unknown boots. So no number is accepted twice for one boot,
-// regardless of clocks, and memory is bounded. Losing this state in a restart is safe, because
-// messages also carry the recipient's boot id.
+// (RFC 4303 §3.4.3) for a sender's most recently heard boots, and only the highest number for its
+// other boots. No boot is forgotten, so no number is accepted twice, and no clock is involved.
+// Losing this state in a restart is safe, because messages also carry the recipient's boot id.
 
-import type { ChannelLimits } from './channel.ts';
-import { refuse } from './refusal.ts';
+import { type FreshnessLimits, isFresh } from '../../core/host/freshness.ts';
+import { ChannelRefusal, refuse } from './refusal.ts';
 
 /** How far a message's number may lag behind the highest one seen. */
 export const WINDOW = 1_024;
-/** Boots remembered per sender. */
-export const BOOTS = 16;
+/** Boots with a window, per sender. */
+export const WINDOWS = 16;
+/** Boots per sender, at about 100 bytes each. Further ones are rejected until we restart. */
+export const MAX_BOOTS = 65_536;
 
 interface Boot {
   highest: number;
   /** One bit for each of the last WINDOW numbers, by number modulo WINDOW. */
   readonly seen: Uint8Array;
-  latestIssueMs: number;
 }
 
 interface Sender {
-  readonly boots: Map<string, Boot>;
-  floorMs: number;
+  /** Least recently heard first. */
+  readonly recent: Map<string, Boot>;
+  /** The highest number of each boot that has lost its window. */
+  readonly retired: Map<string, number>;
 }
 
 export class ReplayGuard {
   readonly #senders = new Map<string, Sender>();
 
-  /**
-   * Records a message and returns true if its number (starting at 1) is new for this boot.
-   * `issueMs` roughly orders a sender's boots.
-   */
-  accept(sender: string, bootId: string, number: number, issueMs: number): boolean {
-    const known = this.#senders.get(sender);
-    const boot = known?.boots.get(bootId);
-    if (boot === undefined) {
-      if (number < 1 || (known !== undefined && issueMs <= known.floorMs)) return false;
-      this.#admit(sender, bootId, issueMs);
-      return this.accept(sender, bootId, number, issueMs);
+  /** Records a message. Fails with `replay` unless its number (from 1) is new for this boot. */
+  accept(name: string, bootId: string, number: number): void {
+    let sender = this.#senders.get(name);
+    if (sender === undefined) {
+      sender = { recent: new Map(), retired: new Map() };
+      this.#senders.set(name, sender);
     }
-    if (!take(boot, number)) return false;
-    boot.latestIssueMs = Math.max(boot.latestIssueMs, issueMs);
-    return true;
+    const { recent, retired } = sender;
+    const boot = recent.get(bootId) ?? windowOf(sender, bootId);
+    if (!take(boot, number)) refuse('replay', `number ${number}`);
+    retired.delete(bootId);
+    recent.delete(bootId);
+    recent.set(bootId, boot);
+    if (recent.size <= WINDOWS) return;
+    const [oldestId, oldest] = recent.entries().next().value!;
+    recent.delete(oldestId);
+    retired.set(oldestId, oldest.highest);
   }
 
   /** Safe only for senders whose messages will never be accepted again. */
   forget(removed: Iterable<string>): void {
     for (const sender of removed) this.#senders.delete(sender);
   }
+}
 
-  #admit(name: string, bootId: string, issueMs: number): void {
-    let sender = this.#senders.get(name);
-    if (sender === undefined) {
-      sender = { boots: new Map(), floorMs: Number.NEGATIVE_INFINITY };
-      this.#senders.set(name, sender);
-    }
-    if (sender.boots.size >= BOOTS) {
-      const [id, oldest] = [...sender.boots].reduce((a, b) =>
-        b[1].latestIssueMs < a[1].latestIssueMs ? b : a,
-      );
-      sender.boots.delete(id);
-      sender.floorMs = Math.max(sender.floorMs, oldest.latestIssueMs);
-    }
-    const seen = new Uint8Array(WINDOW / 8);
-    sender.boots.set(bootId, { highest: 0, seen, latestIssueMs: issueMs });
+/** A window for a new or retired boot, in which every number up to the highest counts as seen. */
+function windowOf({ recent, retired }: Sender, bootId: string): Boot {
+  const highest = retired.get(bootId);
+  if (highest === undefined && recent.size + retired.size >= MAX_BOOTS) {
+    refuse('replay', `the sender has restarted ${MAX_BOOTS} times; restart this node to accept it`);
   }
+  return { highest: highest ?? 0, seen: new Uint8Array(WINDOW / 8).fill(0xff) };
 }
 
 function take(boot: Boot, number: number): boolean {
@@ -85,12 +81,13 @@ function mark({ seen }: Boot, number: number, on: boolean): void {
   seen[at] = on ? seen[at]! | bit : seen[at]! & ~bit;
 }
 
-export type FreshnessLimits = Pick<ChannelLimits, 'skewToleranceMs' | 'maxAgeMs'>;
-
-/** Both times are wall-clock Unix ms. Fails with `freshness`. */
+/**
+ * Both times are wall-clock Unix ms. Fails with `freshness`. Call it after `ReplayGuard.accept`, so
+ * that a message rejected here cannot be replayed once the clocks agree.
+ */
 export function requireFresh(issueMs: number, nowMs: number, limits: FreshnessLimits): void {
-  const { skewToleranceMs, maxAgeMs } = limits;
   const ageMs = nowMs - issueMs;
-  const isFresh = -ageMs <= skewToleranceMs && ageMs <= Math.min(skewToleranceMs, maxAgeMs);
-  if (!isFresh) refuse('freshness', `issued ${Math.abs(ageMs)} ms ${ageMs < 0 ? 'ahead' : 'ago'}`);
+  if (isFresh(ageMs, limits)) return;
+  const detail = `issued ${Math.abs(ageMs)} ms ${ageMs < 0 ? 'ahead' : 'ago'}`;
+  throw new ChannelRefusal('freshness', detail, issueMs);
 }

@@ -12,6 +12,7 @@ import { encode } from './cbor.ts';
 import type { ChannelLimits } from './channel.ts';
 import { packPlain, packText, unpack } from './content.ts';
 import { ChannelRefusal, REFUSAL_NAMES, REFUSALS, type RefusalName } from './refusal.ts';
+import { WINDOWS } from './replay-guard.ts';
 import { bodyHash, type Expected, type Outgoing, SealedMessages } from './sealed-messages.ts';
 import { readSigned, signContent } from './signed-data.ts';
 
@@ -88,6 +89,26 @@ test('messages from the future and from long ago are refused, at the bounds they
   assert.is(opens(NOW - 20_000), '1');
   refused('freshness', () => opens(NOW + 30_001));
   refused('freshness', () => opens(NOW - 20_001));
+});
+
+test('without a maximum age, only the tolerance limits the age of a message', () => {
+  const limits = { ...LIMITS, maxAgeMs: undefined };
+  const receiver = new SealedMessages(BOB, B_BOOT, limits);
+  receiver.members([ALICE.descriptor], []);
+  const sender = alice();
+  assert.is(receiver.open(FROM_ALICE, sender.seal(TO_BOB, '1', NOW - 30_000), NOW).content, '1');
+  const stale = sender.seal(TO_BOB, '2', NOW - 30_001);
+  refused('freshness', () => receiver.open(FROM_ALICE, stale, NOW));
+  refused('replay', () => receiver.open(FROM_ALICE, stale, NOW - 30_001));
+});
+
+test('a sender that restarted many times with its clock ahead is accepted once it is corrected', () => {
+  const receiver = bob();
+  for (let boots = 0; boots <= WINDOWS + 1; boots++) {
+    const issueMs = boots <= WINDOWS ? NOW + 30_000 : NOW;
+    const body = nodeOf(ALICE, bootId(), [BOB.descriptor]).seal(TO_BOB, '1', issueMs);
+    assert.is(receiver.open(FROM_ALICE, body, NOW).content, '1');
+  }
 });
 
 test('a message is taken once', () => {

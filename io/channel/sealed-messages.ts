@@ -1,10 +1,10 @@
 // Seals and opens gossip messages. Only the CMS structure is in the clear. Inside are a header
 // (sender, recipient, time, sequence number, hash of the request) and then the content.
 // Checks run in the order of REFUSALS. Content is not decompressed or decoded until the sender,
-// recipient, freshness and replay checks pass. The session key in the header is never compressed
+// recipient, replay and freshness checks pass. The session key in the header is never compressed
 // together with content that others can influence.
 // A replay either reaches the same boot of this node, which has seen it, or a later boot, which it
-// does not name. So no state need survive a restart, and freshness only limits a message's delay.
+// does not name. So no state need survive a restart, and no clock is involved.
 
 import { hash, type KeyObject } from 'node:crypto';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
@@ -161,8 +161,8 @@ export class SealedMessages {
       refuse('signature', `it claims to be from ${from} but was signed by another node`);
     if (head.to !== this.#node) refuse('recipient', head.to);
     if (head.toBoot !== this.#boot) refuse('boot');
+    this.#replays.accept(from, boot, number);
     requireFresh(issueMs, nowMs, this.#limits);
-    if (!this.#replays.accept(from, boot, number, issueMs)) refuse('replay', `number ${number}`);
     if (head.kind !== expected.kind) refuse('unbound', `it is an ${head.kind}`);
     if (head.inAnswerTo !== expected.inAnswerTo) refuse('unbound');
     const content = unpackText(packed, this.#limits.inflatedBytes);

@@ -79,8 +79,9 @@ export class SealingThread {
   #settle(outcome: TaskResult): void {
     const { resolve, reject } = this.#waiting.shift() ?? {};
     if ('value' in outcome) resolve?.(outcome.value);
-    else if ('refusal' in outcome) reject?.(new ChannelRefusal(outcome.refusal, outcome.detail));
-    else reject?.(new Error(`the gossip channel failed: ${outcome.failure}`));
+    else if ('refusal' in outcome) {
+      reject?.(new ChannelRefusal(outcome.refusal, outcome.detail, outcome.issueMs));
+    } else reject?.(new Error(`the gossip channel failed: ${outcome.failure}`));
   }
 
   #lose(fault: string): void {

@@ -8,7 +8,7 @@ import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { NodeKeys } from '../identity/node-keys.ts';
 import type { ChannelLimits } from './channel.ts';
 import { type JsonText, packText, unpackText } from './content.ts';
-import { ChannelRefusal, type RefusalName } from './refusal.ts';
+import { ChannelRefusal } from './refusal.ts';
 import { type Expected, type Outgoing, SealedMessages } from './sealed-messages.ts';
 
 export interface WorkerStart {
@@ -32,7 +32,7 @@ export type Task =
 /** One per task, in order: its value, or why it was rejected or failed. */
 export type TaskResult =
   | { readonly value: unknown }
-  | { readonly refusal: RefusalName; readonly detail: string }
+  | Pick<ChannelRefusal, 'refusal' | 'detail' | 'issueMs'>
   | { readonly failure: string };
 
 function main(port: NonNullable<typeof parentPort>): void {
@@ -73,7 +73,9 @@ function attempt(work: () => unknown): TaskResult {
   try {
     return { value: work() };
   } catch (error) {
-    if (error instanceof ChannelRefusal) return { refusal: error.refusal, detail: error.detail };
+    if (error instanceof ChannelRefusal) {
+      return { refusal: error.refusal, detail: error.detail, issueMs: error.issueMs };
+    }
     return { failure: error instanceof Error ? (error.stack ?? error.message) : String(error) };
   }
 }

@@ -212,7 +212,7 @@ test('the cluster page: [gossip] has its defaults', () => {
     ownershipTtlSecs: 150,
     fanOut: 0,
     clockSkewToleranceSecs: 604800,
-    gossipEnvelopeMaxAgeSecs: 300,
+    gossipEnvelopeMaxAgeSecs: undefined,
     listenAddr: undefined,
     advertiseUrl: undefined,
   });

@@ -6,7 +6,7 @@ import type { Effect } from '../../core/contract/effect.ts';
 import type { Input } from '../../core/modules.ts';
 import { ATTEMPT } from '../../core/testing/attempt.ts';
 import { createMetrics } from '../../io/metrics.ts';
-import { watchCore } from './meter.ts';
+import { syncAgeOf, watchCore } from './meter.ts';
 
 const NOW = { wallMs: 0, monoMs: 0 };
 const FAILED: Input = {
@@ -67,6 +67,16 @@ test('an attestation, which nobody probes, counts when it is judged', () => {
       'akamu_validations_total{type="device-attest-01",outcome="invalid"} 1',
     ],
   );
+});
+
+test('the time since the last sync is 0 without peers, and grows while the core is down', () => {
+  const ageAt = syncAgeOf(0);
+  const lags = new Map([['peer', 0]]);
+  assert.is(ageAt({ lags: new Map(), syncedMonoMs: undefined }, 10_000), 0);
+  assert.is(ageAt({ lags, syncedMonoMs: undefined }, 12_000), 2);
+  assert.is(ageAt({ lags, syncedMonoMs: 19_500 }, 20_000), 0.5);
+  assert.is(ageAt(undefined, 29_500), 10);
+  assert.is(ageAt({ lags, syncedMonoMs: undefined }, 39_500), 20);
 });
 
 test.run();

@@ -8,8 +8,10 @@ import { labelOf } from '../../core/contract/labels.ts';
 import type { AttemptedType } from '../../core/contract/validation.ts';
 import type { Drift } from '../../core/gossip/settings-drift.ts';
 import type { Input } from '../../core/modules.ts';
+import type { Gauges } from '../../core/node.ts';
 import type { ChannelStats } from '../../io/channel/channel.ts';
 import type { Watch } from '../../io/driver/driver.ts';
+import { hostNow } from '../../io/host.ts';
 import type { Log } from '../../io/log.ts';
 import type { Metrics } from '../../io/metrics.ts';
 import type { StoreStats } from '../../io/store/store.ts';
@@ -46,6 +48,7 @@ export function observeRequests(metrics: Metrics, log: Log): Observer {
 export function exposition(metrics: Metrics, engine: Engine): () => string {
   let seen = { reads: 0, commits: 0, recordsWritten: 0 };
   let sealed = { bytesIn: 0, bytesOut: 0 };
+  const syncAge = syncAgeOf(hostNow().monoMs);
   return () => {
     const { storeStats, gauges, channelStats, settingsDrift } = engine;
     if (channelStats !== undefined) sealed = countSealed(metrics, sealed, channelStats);
@@ -64,6 +67,7 @@ export function exposition(metrics: Metrics, engine: Engine): () => string {
       }
     }
     if (settingsDrift !== undefined) showDrift(metrics, settingsDrift);
+    metrics.set('akamu_gossip_last_sync_age_seconds', syncAge(gauges, hostNow().monoMs));
     if (storeStats !== undefined) seen = countStore(metrics, seen, storeStats);
     return metrics.render();
   };
@@ -76,6 +80,22 @@ function showDrift(metrics: Metrics, drift: readonly Drift[]): void {
       metrics.set('akamu_gossip_peer_setting_differs', 1, { peer, setting });
     }
   }
+}
+
+/**
+ * Returns a function for the seconds since the last sync, or since `startMonoMs` before the first.
+ * It keeps counting while the core is down, and stays at 0 on a node that knows no other.
+ */
+export function syncAgeOf(
+  startMonoMs: number,
+): (gauges: Pick<Gauges, 'lags' | 'syncedMonoMs'> | undefined, monoMs: number) => number {
+  let syncedMonoMs = startMonoMs;
+  let isAlone = true;
+  return (gauges, monoMs) => {
+    if (gauges !== undefined) isAlone = gauges.lags.size === 0;
+    syncedMonoMs = isAlone ? monoMs : Math.max(syncedMonoMs, gauges?.syncedMonoMs ?? 0);
+    return (monoMs - syncedMonoMs) / 1000;
+  };
 }
 
 type Counted = Pick<StoreStats, 'reads' | 'commits' | 'recordsWritten'>;

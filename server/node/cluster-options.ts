@@ -64,9 +64,10 @@ export function gossipOptions(
 }
 
 export function channelLimits(config: GossipConfig): ChannelLimits {
+  const maxAgeSecs = config.gossipEnvelopeMaxAgeSecs;
   return {
     skewToleranceMs: config.clockSkewToleranceSecs * 1000,
-    maxAgeMs: config.gossipEnvelopeMaxAgeSecs * 1000,
+    maxAgeMs: maxAgeSecs === undefined ? undefined : maxAgeSecs * 1000,
     sealedBytes: GOSSIP_PATHS.sync.maxBytes,
     inflatedBytes: INFLATED_BYTES,
   };

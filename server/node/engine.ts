@@ -141,7 +141,7 @@ export class Engine {
   /** Undefined when the node is ready, else why it is not. */
   get fault(): string | undefined {
     if (this.#running === undefined) return this.#fault;
-    return this.#isLeaving ? 'stopping' : (this.#running.node.unready ?? this.#clockFault);
+    return this.#isLeaving ? 'stopping' : (this.#clockFault ?? this.#running.node.unready);
   }
 
   /** Error details from the database or peers. They name hosts, so only operators may see them. */

@@ -242,7 +242,7 @@ test('an ask whose answer is too large for the fast channel is sealed, and redem
 
 test('an ask that the peer has refused is not made again', async () => {
   await withPeer(async ({ peer, brief }) => {
-    for (const status of [503, REFUSALS.freshness.status, REFUSALS.sender.status]) {
+    for (const status of [503, REFUSALS.sender.status]) {
       peer.onFast = async () => ({ status, body: 'no' });
       const outcome = await brief().catch((error: Error) => error.message);
       assert.is(outcome, `the peer returned HTTP ${status}: no`);
@@ -250,6 +250,15 @@ test('an ask that the peer has refused is not made again', async () => {
     peer.onFast = async () => ({ status: 200, body: 'a lie' });
     assert.instance(await brief().catch((error: unknown) => error), ChannelRefusal);
     assert.not.ok(peer.posts.includes(sync.path));
+  });
+});
+
+test('a sync whose timestamp is rejected is not repeated, and the next one is sealed', async () => {
+  await withPeer(async ({ peer, brief }) => {
+    peer.onFast = async () => ({ status: REFUSALS.freshness.status, body: 'no' });
+    const outcome = await brief().catch((error: Error) => error.message);
+    assert.is(outcome, 'the peer returned HTTP 412: no');
+    assert.is(await brief(), 'sealed');
   });
 });
 

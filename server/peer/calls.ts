@@ -10,6 +10,7 @@ import type { Json } from '../../core/lib/json.ts';
 import {
   BOOT_HEADER,
   type Channel,
+  CLOCK_JUMP_HEADER,
   type FastCall,
   NODE_ID_HEADER,
   type Sent,
@@ -80,6 +81,11 @@ export class Calls implements PeerPort {
     this.#absences = new Outages(notices);
   }
 
+  /** For reporting what the requests of peers show about their clocks. */
+  get clocks(): ClockSkew {
+    return this.#skew;
+  }
+
   /** How far each peer's clock is ahead of ours, in whole seconds, by node id. */
   get skewSecs(): ReadonlyMap<string, number> {
     return this.#skew.secs;
@@ -109,6 +115,8 @@ export class Calls implements PeerPort {
       try {
         return (await this.#fast(peer, url, { kind: 'sync', ask, push })).json;
       } catch (error) {
+        // Only a sealed sync measures the clocks, so the retry after the back-off must be one.
+        if (isAboutClocks(error)) this.#fastTimes.delete(peer);
         // Repeating a sync is harmless, but pointless if the peer would reject it again.
         if (!mayBeSealed(error)) throw error;
         this.#metrics.increment('akamu_gossip_sealed_instead_total', { peer });
@@ -116,11 +124,14 @@ export class Calls implements PeerPort {
       }
     }
     const page = await this.#asked(peer, url, ask, push).catch((error: Error) => {
+      if (isAboutClocks(error)) this.#skew.cutoff.checked(peer, 'outgoing', false);
       if (error instanceof Answered || error instanceof ChannelRefusal) throw error;
+      this.#skew.cutoff.unreachable(peer);
       this.#absences.failed(peer, url, error.message);
       this.#unmet.missed(url, error.message);
       throw error;
     });
+    this.#skew.cutoff.checked(peer, 'outgoing', true);
     this.#absences.answered(peer, url);
     this.#unmet.found(url);
     const sealedMs = performance.now();
@@ -293,7 +304,10 @@ export class Calls implements PeerPort {
     for (let isSecond = false; ; isSecond = true) {
       const sent = await this.#sealed(url, seal);
       const answer = await this.#post(path, url, sent.body, timeoutMs);
-      if (path === 'sync') this.#skew.observe(peer, url, answer.headers.date);
+      if (path === 'sync') {
+        this.#skew.observe(peer, url, answer.headers.date);
+        this.#skew.cutoff.blamed(peer, CLOCK_JUMP_HEADER.toLowerCase() in answer.headers);
+      }
       if (answer.status === 200) return { sent, answer };
       // Regardless of this status, the peer may have accepted the first attempt.
       if (answer.isRepeated && path === 'fast') refuse('replay', wordsOf(answer));
@@ -309,6 +323,9 @@ export class Calls implements PeerPort {
       if (answer.status === REFUSALS.sender.status) {
         const level = this.#fastTimes.has(peer) ? 'warn' : this.#notices.firstContactLevel(peer);
         this.#notices.say(level, SENDER_REJECTED, url);
+      }
+      if (answer.status === REFUSALS.freshness.status) {
+        this.#notices.say('warn', ANSWER_REFUSED, url, { reason: wordsOf(answer) });
       }
       // A different node at the peer's URL cannot open messages sealed to that peer.
       if ((senderOf(answer) ?? peer) !== peer) throw new Error(OTHER_NODE);
@@ -362,10 +379,12 @@ export class CopyRuns extends Error {}
 class Answered extends Error {
   /** The outcome to report if the call was a forwarded request. */
   readonly why: Unanswered;
+  readonly status: number;
 
   constructor(answer: PeerResponse) {
     super(wordsOf(answer));
     const { status, headers } = answer;
+    this.status = status;
     const isPassing = status === 503 && headers['retry-after'] !== undefined;
     if (status === REFUSALS.decoding.status) this.why = 'not understood';
     else this.why = isPassing || status < 500 ? 'not taken' : 'lost';
@@ -377,6 +396,12 @@ function whyOf(error: unknown): Unanswered {
   if (error instanceof Answered) return error.why;
   const isUnsent = error instanceof NoAnswer && !error.isSent;
   return isUnsent || lacksKey(error) ? 'not taken' : 'lost';
+}
+
+/** Whether the peer rejected the timestamp of our request, or we that of its response. */
+function isAboutClocks(error: unknown): boolean {
+  if (error instanceof ChannelRefusal) return error.refusal === 'freshness';
+  return error instanceof Answered && error.status === REFUSALS.freshness.status;
 }
 
 function lacksKey(error: unknown): boolean {

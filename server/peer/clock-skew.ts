@@ -1,7 +1,8 @@
-// Passes the Date header of peers' responses to core/host/peer-clocks.ts, and reports clock skew in
-// the log and as a metric. The header is unauthenticated and has whole seconds only, which is enough
-// to warn an operator before io/channel rejects messages as too old.
+// Passes what syncs show about peers' clocks to core/host/peer-clocks.ts, and reports clock skew in
+// the log and as a metric. For a response this is the Date header, which is unauthenticated and has
+// whole seconds only, but which every release sends even when it rejects our request.
 
+import type { ClockCutoff } from '../../core/host/clock-cutoff.ts';
 import { PeerClocks } from '../../core/host/peer-clocks.ts';
 import type { Now } from '../../core/lib/time.ts';
 import { hostNow } from '../../io/host.ts';
@@ -30,6 +31,10 @@ export class ClockSkew {
     return this.#clocks.fault(this.#now());
   }
 
+  get cutoff(): ClockCutoff {
+    return this.#clocks.cutoff;
+  }
+
   keep(members: ReadonlySet<string>): void {
     this.#clocks.keep(members);
   }
@@ -39,11 +44,22 @@ export class ClockSkew {
     const theirMs = Date.parse(date ?? '');
     if (Number.isNaN(theirMs)) return;
     // The header is rounded down, by half a second on average.
-    this.#clocks.observe(peer, theirMs + 500, this.#now());
-    const secs = this.secs.get(peer)!;
-    this.#metrics.set('akamu_gossip_peer_clock_skew_seconds', secs, { peer });
+    const secs = this.#measure(peer, theirMs + 500);
     if (Math.abs(secs) < WARN_SECS) return;
     const fields = { peer_is_ahead_secs: secs };
     this.#notices.say('warn', 'clock skew detected between this node and a peer', url, fields);
+  }
+
+  /** A peer's authentic request has just arrived. A passive node has no other measurement. */
+  requested(peer: string, issueMs: number, isAccepted: boolean): void {
+    this.#measure(peer, issueMs);
+    this.cutoff.checked(peer, 'incoming', isAccepted);
+  }
+
+  #measure(peer: string, theirMs: number): number {
+    this.#clocks.observe(peer, theirMs, this.#now());
+    const secs = this.secs.get(peer)!;
+    this.#metrics.set('akamu_gossip_peer_clock_skew_seconds', secs, { peer });
+    return secs;
   }
 }

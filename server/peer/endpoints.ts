@@ -6,9 +6,11 @@ import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Relayed, WebResponse } from '../../core/contract/effect.ts';
 import type { Unanswered } from '../../core/contract/input.ts';
+import { formatHttpDate } from '../../core/lib/time.ts';
 import {
   BOOT_HEADER,
   type Channel,
+  CLOCK_JUMP_HEADER,
   type FastAsked,
   type FastCall,
   NODE_ID_HEADER,
@@ -31,7 +33,7 @@ const TEXT = 'text/plain; charset=utf-8';
 export interface PeerSide {
   readonly channel: Channel;
   readonly driver: Pick<Driver, 'serve' | 'request' | 'submit' | 'command'>;
-  readonly calls: Pick<Calls, 'met' | 'fault'>;
+  readonly calls: Pick<Calls, 'met' | 'fault' | 'clocks'>;
   /** The node is about to stop. */
   readonly isLeaving: boolean;
   readonly clusterSecret: Uint8Array;
@@ -56,9 +58,15 @@ interface Caller {
 type Endpoint = (side: PeerSide, caller: Caller, body: Uint8Array) => Promise<Uint8Array>;
 
 const ENDPOINTS = {
-  sync: async ({ channel, driver }, { node }, body) => {
-    const asked = await channel.openAsk(node, body);
-    const { from, ask, push } = asked;
+  sync: async ({ channel, driver, calls }, { node }, body) => {
+    const asked = await channel.openAsk(node, body).catch((error: unknown) => {
+      if (error instanceof ChannelRefusal && error.issueMs !== undefined) {
+        calls.clocks.requested(node!, error.issueMs, false);
+      }
+      throw error;
+    });
+    const { from, issueMs, ask, push } = asked;
+    calls.clocks.requested(from, issueMs, true);
     const page = await driver.serve({ kind: 'sync-request', from, ask, push });
     return await channel.sealAnswer(asked, page);
   },
@@ -170,7 +178,8 @@ export class Endpoints {
       const refusal = new ChannelRefusal('size', `more than ${maxBytes} bytes`);
       return response(name, this.#refused(caller, refusal), who);
     }
-    return response(name, told === 'busy' ? BUSY : told, who);
+    const clock = name === 'sync' ? clockHeaders(side, caller) : [];
+    return response(name, told === 'busy' ? BUSY : told, [...who, ...clock]);
   }
 
   /** Runs the endpoint. Rejects only on unexpected errors. */
@@ -227,6 +236,16 @@ function names(channel: Channel): readonly (readonly [string, string])[] {
     [NODE_ID_HEADER, channel.node],
     [BOOT_HEADER, channel.boot],
   ];
+}
+
+/** Our time, which Node's own cached Date header may lag, and whether the caller's has jumped. */
+function clockHeaders(
+  { calls }: PeerSide,
+  { node }: Caller,
+): readonly (readonly [string, string])[] {
+  const date = ['Date', formatHttpDate(Date.now())] as const;
+  const hasJumped = node !== undefined && calls.clocks.cutoff.hasJumped(node);
+  return hasJumped ? [date, [CLOCK_JUMP_HEADER, '1']] : [date];
 }
 
 function callerOf(message: IncomingMessage): Caller {

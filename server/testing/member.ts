@@ -73,7 +73,7 @@ const GOSSIP: GossipConfig = {
   discovery: false,
   fanOut: 0,
   clockSkewToleranceSecs: 30,
-  gossipEnvelopeMaxAgeSecs: 300,
+  gossipEnvelopeMaxAgeSecs: undefined,
 };
 const ALWAYS_PROVEN: Validator = {
   validate: async () => ({ ok: true }),

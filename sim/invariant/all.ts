@@ -12,6 +12,7 @@ import { control } from './control.ts';
 import { convergence } from './convergence.ts';
 import { crl } from './crl.ts';
 import { crlEntries } from './crl-entries.ts';
+import { cutOffByClock } from './cut-off-by-clock.ts';
 import { deletions } from './deletions.ts';
 import { digests } from './digests.ts';
 import { disabledOperators } from './disabled-operators.ts';
@@ -92,6 +93,7 @@ export const CHECKERS: readonly CheckerFactory[] = [
   crlEntries,
   keyRotation,
   wrongClock,
+  cutOffByClock,
   rollover,
   recalls,
   notifications,

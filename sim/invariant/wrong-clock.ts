@@ -7,6 +7,7 @@ import type { Checker, Finding } from '../check/checker.ts';
 import { nodeHistory } from '../check/explanation.ts';
 import { WRONG_CLOCK } from '../world/shell.ts';
 import type { WorldView } from '../world/world.ts';
+import { gapsMs } from './cut-off-by-clock.ts';
 
 const LIMIT_MS = 600_000;
 /** Allows for the time that a response spends on the network. */
@@ -36,8 +37,9 @@ export function wrongClock(): Checker {
 }
 
 function rejected(node: number, world: WorldView): Finding | undefined {
-  const skews = skewsMs(node, world);
-  const far = (sign: number) => skews.filter((ms) => sign * ms > LIMIT_MS - SLACK_MS).length;
+  const skews = gapsMs(node, world);
+  const limitMs = Math.min(LIMIT_MS - SLACK_MS, (world.options.clockToleranceSecs * 1000) / 2);
+  const far = (sign: number) => skews.filter((ms) => sign * ms > limitMs).length;
   if (far(1) >= 2 || far(-1) >= 2) return undefined;
   const explanation = nodeHistory(
     world,
@@ -48,7 +50,7 @@ function rejected(node: number, world: WorldView): Finding | undefined {
 }
 
 function served(node: number, world: WorldView): Finding | undefined {
-  const skews = skewsMs(node, world);
+  const skews = gapsMs(node, world);
   const peersAgree = Math.max(...skews) - Math.min(...skews) < LIMIT_MS - SLACK_MS;
   if (!peersAgree || skews.some((ms) => Math.abs(ms) < LIMIT_MS + SLACK_MS)) return undefined;
   const explanation = nodeHistory(
@@ -57,10 +59,4 @@ function served(node: number, world: WorldView): Finding | undefined {
     `n${node} serves a client; peers are ${skews} ms ahead`,
   );
   return { promise: 'a node with a wrong clock serves no clients', nodes: [node], explanation };
-}
-
-/** How far each other node is ahead of `node`. */
-function skewsMs(node: number, { nodes }: WorldView): readonly number[] {
-  const ownMs = nodes[node]!.now().wallMs;
-  return nodes.filter(({ index }) => index !== node).map((other) => other.now().wallMs - ownMs);
 }

@@ -1,7 +1,16 @@
 // Mutants of the check that takes a node with a wrong clock out of service.
 
+import { ClockCutoff } from '../../core/host/clock-cutoff.ts';
 import { PeerClocks } from '../../core/host/peer-clocks.ts';
 import { AS_IT_IS, type Mutant, patch } from './mutant.ts';
+
+const JUMPS = {
+  clockCheck: 1,
+  clockToleranceSecs: 30,
+  clockJumpsPerHour: 120,
+  gossipIntervalMs: 1000,
+  safetySecs: 40,
+};
 
 export const CLOCK: readonly Mutant[] = [
   {
@@ -27,5 +36,14 @@ export const CLOCK: readonly Mutant[] = [
         };
       }),
     ],
+  },
+  {
+    name: 'a node that its clock has cut off keeps serving',
+    what: 'rejected timestamps are ignored',
+    catchers: ['cut-off-by-clock'],
+    seeds: 40,
+    options: { ...JUMPS, nodes: 2 },
+    build: AS_IT_IS,
+    patches: [patch(ClockCutoff, 'checked', () => () => {})],
   },
 ];

@@ -19,6 +19,11 @@ interface Sealed extends Call {
   readonly issuedMs: number;
 }
 
+/** What a response says about the caller's clock, outside the sealed message. */
+interface ClockReport {
+  readonly hasJumped?: true;
+}
+
 export type PeerContent =
   /** A sync request. `sealedTo` is the receiver's KEM key as the sender knows it. */
   | (Sealed & {
@@ -28,7 +33,12 @@ export type PeerContent =
       readonly sealedTo: string;
     })
   /** The response to an `ask`, or to a `redeem` or `poll`, which use no KEM key. */
-  | (Sealed & { readonly kind: 'page'; readonly page: Json; readonly sealedTo: string | null })
+  | (Sealed &
+      ClockReport & {
+        readonly kind: 'page';
+        readonly page: Json;
+        readonly sealedTo: string | null;
+      })
   /** Asks the issuer of a nonce to spend it. */
   | (Sealed & { readonly kind: 'redeem'; readonly nonce: string; readonly ask: Json })
   /** A Paxos request for the issuance log. Only `peer` has the key to open it. */
@@ -46,8 +56,11 @@ export type PeerContent =
   | (Call & { readonly kind: 'introduction'; readonly hello: Hello })
   /** The receiver is a legacy peer that does not support the message. */
   | (Call & { readonly kind: 'misunderstood' })
-  /** The connection was refused, or the message was rejected. */
-  | (Call & { readonly kind: 'unreachable' });
+  /**
+   * The connection was refused, or the message was rejected. `rejectedAtMs` is the receiver's wall
+   * clock, if it rejected the timestamp of a sync request.
+   */
+  | (Call & ClockReport & { readonly kind: 'unreachable'; readonly rejectedAtMs?: number });
 
 export type Content =
   | PeerContent

@@ -3,6 +3,7 @@
 // checks. Admission, timeouts and the inputs that result are the product's own code.
 
 import type { EffectOf } from '../../core/contract/effect.ts';
+import { isFresh } from '../../core/host/freshness.ts';
 import type { Host } from '../../core/host/host.ts';
 import type { CallOutcome, PeerCall, PeerRequest } from '../../core/host/peer-calls.ts';
 import { PeerClocks } from '../../core/host/peer-clocks.ts';
@@ -76,6 +77,8 @@ export class Peers {
         if (!isSealedToOther) this.#send(to, this.#contentOf(call, exchange, to, ours));
       },
       (outcome) => {
+        if (typeof outcome === 'string' && call.kind === 'send-sync')
+          this.clocks.cutoff.unreachable(call.peer);
         if (typeof outcome === 'string') done(LOST);
         else if (!('descriptor' in outcome)) done(outcome);
         else if (!this.#admission.conclude(call.url, ours!, outcome)) done(LOST);
@@ -100,6 +103,7 @@ export class Peers {
       default:
         // A response to an earlier process of this machine is dropped.
         if (content.boot !== this.#owner.boot) return;
+        this.#readClock(from, content);
         this.#calls.end(content.exchange, this.#outcomeOf(from, content));
     }
   }
@@ -140,13 +144,36 @@ export class Peers {
     if (content.kind === 'unreachable') return { ...LOST, why: 'not taken' };
     if (content.kind === 'misunderstood') return { ...LOST, why: 'not understood' };
     if (this.#rejects(from, 'response', content)) return LOST;
-    if (content.kind === 'page' && content.sealedTo !== null) {
-      this.clocks.observe(this.#env.idOf(from), content.issuedMs, this.#owner.now());
-    }
     if (content.kind === 'page') return { answer: content.page };
     if (content.answer === 'not understood') return { ...LOST, why: content.answer };
     const { handedBack, status, headers, body } = content.answer;
     return handedBack ? { ...LOST, why: handedBack } : { answer: { status, headers, body } };
+  }
+
+  /** Reports what a response to a sync shows about the clocks, as server/peer/calls.ts does. */
+  #readClock(from: Endpoint, content: PeerContent): void {
+    if (content.kind !== 'page' && content.kind !== 'unreachable') return;
+    if (content.kind === 'page' && content.sealedTo === null) return;
+    const [peer, { cutoff }] = [this.#env.idOf(from), this.clocks];
+    const theirMs = content.kind === 'page' ? content.issuedMs : content.rejectedAtMs;
+    if (theirMs === undefined || !this.#admission.members.has(peer)) {
+      cutoff.unreachable(peer);
+      return;
+    }
+    this.clocks.observe(peer, theirMs, this.#owner.now());
+    cutoff.blamed(peer, content.hasJumped === true);
+    cutoff.checked(peer, 'outgoing', content.kind === 'page' && this.#isFresh(theirMs));
+  }
+
+  #clockReport(peer: string): { readonly hasJumped?: true } {
+    return this.#release === undefined && this.clocks.cutoff.hasJumped(peer)
+      ? { hasJumped: true }
+      : {};
+  }
+
+  #isFresh(issuedMs: number): boolean {
+    const skewToleranceMs = this.#env.options.clockToleranceSecs * 1000;
+    return isFresh(this.#owner.now().wallMs - issuedMs, { skewToleranceMs });
   }
 
   #serve(to: Endpoint, content: ContentOf<'ask' | 'redeem' | 'poll'>): void {
@@ -154,8 +181,19 @@ export class Peers {
     const { index, host } = this.#owner;
     const from = this.#env.idOf(to);
     const isForOther = content.kind === 'poll' && content.peer !== this.#env.idOf(index);
+    const isSync =
+      content.kind === 'ask' && this.#admission.rejection(from, 'request') === undefined;
+    const isUntimely = isSync && !this.#isFresh(content.issuedMs);
+    if (isSync) {
+      this.clocks.observe(from, content.issuedMs, this.#owner.now());
+      this.clocks.cutoff.checked(from, 'incoming', !isUntimely);
+    }
     if (isForOther || this.#rejects(to, 'request', content)) {
-      this.#send(to, { kind: 'unreachable', exchange, boot });
+      const clock = isUntimely && {
+        rejectedAtMs: this.#owner.now().wallMs,
+        ...this.#clockReport(from),
+      };
+      this.#send(to, { kind: 'unreachable', exchange, boot, ...clock });
     } else if (!knowsCall(this.#release, content.kind)) {
       this.#send(to, { kind: 'misunderstood', exchange, boot });
     } else {
@@ -166,7 +204,12 @@ export class Peers {
         else {
           const sealedTo = content.kind === 'ask' ? this.#keyOf(this.#env.idOf(to)) : null;
           const header = { exchange, boot, issuedMs: this.#owner.now().wallMs, sealedTo };
-          this.#send(to, { kind: 'page', ...header, page: outcome.answer });
+          this.#send(to, {
+            kind: 'page',
+            ...header,
+            ...this.#clockReport(from),
+            page: outcome.answer,
+          });
         }
       });
     }
@@ -214,8 +257,7 @@ export class Peers {
     if (sealedTo !== null && !opens(this.#owner.keys(), sealedTo)) {
       reason ??= 'sealed to a key that is gone';
     }
-    const skewMs = Math.abs(issuedMs - this.#owner.now().wallMs);
-    if (skewMs > this.#env.options.clockToleranceSecs * 1000) reason ??= 'clocks differ';
+    if (!this.#isFresh(issuedMs)) reason ??= 'clocks differ';
     if (!isReadable(this.#release, content)) reason ??= 'unknown members';
     if (reason !== undefined) this.#env.mark(`a message was refused: ${reason}`, this.#owner.index);
     return reason !== undefined;

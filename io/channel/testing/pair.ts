@@ -21,12 +21,13 @@ export const [ALICE, BOB, EVE, UNIDENTIFIED] = ['alice', 'bob', 'eve', 'stranger
 }) as [NodeKeys, NodeKeys, NodeKeys, NodeKeys];
 export const CALL: FastCall = { kind: 'redeem', nonces: ['nonce'], ask: 1 };
 
-/** The wall clock of all channels. */
-export const clock: { ms: number } = { ms: NOW };
+/** The wall clock and the monotonic clock of all channels. */
+export const clock: { ms: number; monoMs: number } = { ms: NOW, monoMs: 0 };
 const opened: Channel[] = [];
 /** Closes the open channels and resets the clock. */
 export async function end(): Promise<void> {
   clock.ms = NOW;
+  clock.monoMs = 0;
   await Promise.all(opened.splice(0).map((channel) => channel.close()));
 }
 
@@ -65,7 +66,7 @@ export function channelOf(
   limits: ChannelLimits = LIMITS,
 ): Channel {
   const options = { keys, clusterSecret: SECRET, nowMs: () => clock.ms, limits };
-  const channel = openChannel(options);
+  const channel = openChannel({ ...options, monoMs: () => clock.monoMs });
   opened.push(channel);
   assert.equal(channel.members(members, []), []);
   return channel;

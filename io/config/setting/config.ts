@@ -156,7 +156,7 @@ export interface GossipConfig {
   readonly ownershipTtlSecs: number;
   readonly fanOut: number;
   readonly clockSkewToleranceSecs: number;
-  readonly gossipEnvelopeMaxAgeSecs: number;
+  readonly gossipEnvelopeMaxAgeSecs: number | undefined;
 }
 
 export interface MtcConfig {

@@ -138,9 +138,10 @@ const GOSSIP: Keys<GossipConfig> = {
     unit: 'seconds',
     min: 5,
     max: 86400,
-    default: 300,
-    doc: 'Reject gossip messages older than this.',
-    breaks: 'Too short drops messages on slow links; too long uses more memory to detect replays.',
+    optional: true,
+    example: 300,
+    doc: 'Reject gossip messages older than this. If unset, only clock_skew_tolerance_secs applies.',
+    breaks: 'Nodes stop syncing if their skew is larger. Replay protection does not need it.',
   },
 };
 
