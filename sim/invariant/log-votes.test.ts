@@ -57,6 +57,15 @@ test('a ballot has one batch', () => {
   assert.equal(history.promises, CHOSEN);
 });
 
+test('a proposal may not ignore a vote that every majority of promises reports', () => {
+  const history = proposed();
+  vote(history, 0, 2, 'a', 1);
+  vote(history, 2, 2, 'b');
+  assert.equal(history.promises, [
+    'a proposal repeats the latest vote that a majority of promises reports',
+  ]);
+});
+
 test('a later ballot may propose another batch only if none was chosen', () => {
   const promises = [undefined, 'a'].map((entry) => {
     const history = proposed();

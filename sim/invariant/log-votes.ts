@@ -112,13 +112,13 @@ function count(instance: Instance, votes: Votes, voter: string): Broken | undefi
       `${accepts}, which only [${[...round.promisers.keys()]}] of [${voters}] promised`,
     ];
   }
-  if (isProposal && !isMajority(supporters(round, batch))) {
-    return [JUSTIFIED, `${accepts}, although every majority of promises reports a later vote`];
-  }
   if (round.batch !== batch) return [CHOSEN, `${accepts}, which has already proposed another`];
   const { chosen } = instance;
   if (chosen !== undefined && chosen.batch !== batch && isLower(chosen.ballot, ballot)) {
     return [CHOSEN, `${accepts}, but ballot ${text(chosen.ballot)} has chosen another`];
+  }
+  if (isProposal && !isMajority(supporters(round, batch))) {
+    return [JUSTIFIED, `${accepts}, although every majority of promises reports a later vote`];
   }
   // A recovered vote is this voter's own only while it has promised nothing higher.
   if (!isLower(ballot, promised)) round.acceptors.add(voter);
