@@ -15,6 +15,9 @@ import { toBase64Url } from '../lib/bytes.ts';
 import { audit } from '../object/audit-trail.ts';
 import { done, refusal } from '../runtime/result.ts';
 
+/** Files of all CAs together. Each renewal or rollover adds only a few. */
+const MAX_LISTED = 500;
+
 /** Never deleted. `key` is the PEM of the issuing key, sealed under the CA's first key, in base64url. */
 export const CA_FILE = kind('ca-file', {
   fields: { made: field.first(object({ ca: text, atMs: time, pem: text, key: optional(text) })) },
@@ -29,7 +32,7 @@ export function caFileIn(record: Pick<Record, 'fields'>): CaFile {
 }
 
 export function listCaFiles(tx: Transaction, { ca }: Pick<CaFile, 'ca'>) {
-  const files = tx.select({ kind: 'ca-file', limit: LIMITS.selectionPage }).map(caFileIn);
+  const files = tx.select({ kind: 'ca-file', limit: MAX_LISTED }).map(caFileIn);
   return done({ files: files.filter((file) => file.ca === ca) });
 }
 

@@ -99,7 +99,7 @@ export const LIMITS = {
   /** With more entries on top, the overlay is flattened into a new base. */
   overlayEntries: 64,
 
-  /** Leases watched at once, besides this node's own. The next sweep finds any others. */
+  /** Leases watched at once. Beyond that, only our own are added; a sweep finds the others. */
   watchedLeases: 16_384,
   /** Lease takeovers in one tick. */
   takeoversPerTick: 256,

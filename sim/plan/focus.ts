@@ -150,14 +150,19 @@ const TURNS: readonly (readonly [Focus, WorkloadName])[] = [
   [TAKEOVERS, 'kv'],
 ];
 
-/** A run that is given its length cannot last for days, so it gets its GC from short TTLs. */
-export function focusOf(seed: number, { safetySecs }: { readonly safetySecs?: number }): Focus {
-  const [focus] = TURNS[seed % TURNS.length]!;
-  return focus === DAYS && safetySecs !== undefined ? GC : focus;
+/** A run with a given length or gossip interval gets its GC from short TTLs, not from days. */
+export function focusOf(seed: number, overrides: Partial<Options>): Focus {
+  const [focus] = turnOf(seed, overrides);
+  const isPaced = (overrides.safetySecs ?? overrides.gossipIntervalMs) !== undefined;
+  return focus === DAYS && isPaced ? GC : focus;
 }
 
 /** The workload that a seed picks, unless it cannot run with the given options. */
 export function workloadFor(seed: number, overrides: Partial<Options>): WorkloadName {
-  const [, workload] = TURNS[seed % TURNS.length]!;
+  const [, workload] = turnOf(seed, overrides);
   return workloadError(workload, overrides) === undefined ? workload : 'acme';
+}
+
+function turnOf(seed: number, { focus }: Partial<Options>): (typeof TURNS)[number] {
+  return focus === 0 ? [MIXED, 'acme'] : TURNS[seed % TURNS.length]!;
 }

@@ -2,8 +2,9 @@
 // of them are far too large for a short run to reach, so the code that handles them would never run.
 // sim/world/limits.ts applies them.
 //
-// Left out are limits that are part of an API, such as the identifiers in an order, and the relay
-// timeouts, which must fit each other.
+// Left out are limits that are part of an API or a stored format, such as the identifiers in an order
+// or the lag of the vote file; the relay and sync timeouts, which must fit each other; and bounds
+// that only a misbehaving peer reaches. Sweep times have no variants, because focus.ts sets both.
 
 import { LIMITS } from '../../core/contract/limits.ts';
 import type { OptionSpec } from './option-spec.ts';

@@ -404,6 +404,13 @@ export const OPTIONS = {
     default: 0,
     about: 'Use real hashes, keys, signatures and certificates.',
   },
+  focus: {
+    default: 0,
+    min: 0,
+    max: 1,
+    swarm: [1],
+    about: 'Let the seed focus on one kind of fault, and pick the workload.',
+  },
   buggifyPpm: {
     default: 0,
     min: 0,

@@ -7,7 +7,7 @@ import { resolve } from './resolve.ts';
 
 const BUSY = { clients: 16, flowsPerHour: 240, safetySecs: 1200, exchangeTimeoutMs: 10_000 };
 
-test('a world has as long to settle as fetching everything anew may take in it', () => {
+test('the liveness phase allows time for a full resync', () => {
   const usual = OPTIONS.livenessSecs.default;
   const quick = resolve(1, { ...BUSY, pageRecords: 1000, delayUs: 1000, lossPpm: 0 });
   assert.is(quick.livenessSecs, usual);
@@ -38,6 +38,7 @@ test('a seed that lasts for days gets short TTLs instead if its length is given'
 test('a seed picks the key-value workload only if the given options allow it', () => {
   assert.is(workloadFor(1, { nodes: 5 }), 'kv');
   assert.is(workloadFor(1, { liars: 1 }), 'acme');
+  assert.is(workloadFor(1, { focus: 0 }), 'acme');
 });
 
 test.run();
