@@ -186,7 +186,7 @@ function hear(
   if (!inquiry.isOver) return;
   const { place } = inquiry;
   const { members, removed, replaced } = cluster.membership;
-  // A replaced voter can no more testify than a removed one.
+  // Replaced voters cannot reply, just like removed ones.
   const known = { members, removed: new Set([...removed, ...replaced.keys()]) };
   const batch = place === log.size ? inquiry.outcome(log.slot!, known, log.keepers) : null;
   if (batch) {
