@@ -66,6 +66,14 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot reach node {{ $labels.peer }}'
           description: 'Run `akamu cluster status`. If the node is permanently gone, remove it with `akamu node remove`.'
+      - alert: AkamuWritesUnreplicated
+        expr: 'rate(akamu_gossip_acknowledgements_total{outcome!="replicated"}[10m]) > 0'
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'No peer confirms the writes of {{ $labels.instance }} in time'
+          description: 'Run `akamu cluster status`. Until a peer has them, these writes are on one disk only.'
       - alert: AkamuNodeBehind
         expr: 'akamu_gossip_peer_lag_events > 1000'
         for: 15m

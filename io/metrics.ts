@@ -169,6 +169,11 @@ export const METRICS = {
     help: 'Peer messages rejected, by reason.',
     labels: { reason: 32 },
   },
+  akamu_gossip_acknowledgements_total: {
+    type: 'counter',
+    help: 'Responses that had to wait for a peer to store their write, by outcome.',
+    labels: { outcome: ['replicated', 'unreplicated', 'rejected'] },
+  },
   akamu_gossip_relays_total: {
     type: 'counter',
     help: 'Client requests forwarded to another node, by outcome.',

@@ -6,6 +6,7 @@ import type { Timer } from './lib/queue.ts';
 import type {
   CrashDecision,
   Decision,
+  DestroyDecision,
   Fault,
   MessageDecision,
   ReloadDecision,
@@ -57,6 +58,7 @@ export class Faults {
       machine.slowdown = 1;
       machine.diskFails = false;
       machine.armCrash(undefined);
+      machine.onDeath = undefined;
       machine.clock.heal(this.#world.nowUs);
       if (machine.isPaused) machine.resume();
       else machine.clockTurned();
@@ -84,6 +86,9 @@ export class Faults {
       case 'crash':
         this.#crash(decision);
         return;
+      case 'destroy':
+        this.#destroy(decision);
+        return;
       case 'partition':
         this.#world.network.cut(decision, false);
         this.#endLater(decision, () => this.#world.network.cut(decision, true));
@@ -99,9 +104,10 @@ export class Faults {
 
   #beginAt(
     machine: Machine,
-    decision: Exclude<Fault, { kind: 'crash' | 'partition' | 'link' | 'message' }>,
+    decision: Exclude<Fault, { kind: 'crash' | 'destroy' | 'partition' | 'link' | 'message' }>,
   ): void {
     const { nowUs } = this.#world;
+    if (machine.isDestroyed) return;
     switch (decision.kind) {
       case 'join':
       case 'return':
@@ -180,6 +186,24 @@ export class Faults {
       const isDue = this.#world.phase === 'safety' && machine.boot === boot && machine.isUp;
       if (isDue) machine.crash();
     });
+  }
+
+  /** The operator removes the node only after the faults have ended (actor/operator.ts). */
+  #destroy(decision: DestroyDecision): void {
+    const world = this.#world;
+    const machine = world.nodes[decision.node]!;
+    const destroy = (): void => {
+      machine.onDeath = undefined;
+      machine.isDestroyed = true;
+      machine.replaceDisk(new Disk(world.schema), 'emptied', world.nowUs);
+      world.retire(machine.index, 'a machine was destroyed');
+    };
+    if (!machine.isUp) {
+      destroy();
+      return;
+    }
+    machine.onDeath = destroy;
+    this.#crash({ ...decision, kind: 'crash', downUs: 0 });
   }
 
   /** Stops the machine, swaps its disk and schedules a restart. */

@@ -11,6 +11,7 @@ import { planTasks } from './actor/server-tasks.ts';
 import type { MarkName } from './check/marks.ts';
 import { CHECKERS } from './invariant/all.ts';
 import { KV } from './kv/workload.ts';
+import { planDestruction } from './plan/destruction.ts';
 import { planFaults } from './plan/faults.ts';
 import { workloadFor } from './plan/focus.ts';
 import { inBursts, planAbsences } from './plan/long-runs.ts';
@@ -33,6 +34,7 @@ export const PLANNERS: readonly Planner[] = [
   planRecalls,
   planTasks,
   planJobs,
+  planDestruction,
 ];
 export const ACTORS: readonly ActorFactory[] = [clients, operators];
 
@@ -62,6 +64,7 @@ export const REQUIRED_MARKS: readonly MarkName[] = [
   'an account needed an external account key',
   'a key was replaced',
   'a node joined',
+  'a machine was destroyed',
   'a node was removed for good',
   'a removed node came back',
   'a message was refused: not a member',

@@ -39,6 +39,7 @@ export interface Setup {
 const LOOK_US: number = SECOND / 2;
 const FAULTS: ReadonlySet<Decision['kind']> = new Set<Fault['kind']>([
   'crash',
+  'destroy',
   'pause',
   'clock',
   'disk',

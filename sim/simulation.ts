@@ -17,8 +17,8 @@ import { Queue, type Timer } from './lib/queue.ts';
 import { isByzantine, isJoiner } from './plan/members.ts';
 import type { Options } from './plan/options.ts';
 import { CLIENTS, clientEndpoint } from './plan/plan.ts';
-import { crashInput } from './trace/failure.ts';
 import { upgradeUs } from './release/release.ts';
+import { crashInput } from './trace/failure.ts';
 import type { Recorder } from './trace/recorder.ts';
 import { fillArchive } from './world/archive.ts';
 import { BASE_URL, policyOf } from './world/build.ts';
@@ -177,12 +177,12 @@ export class Simulation implements World, Environment {
     return this.#tell(client, node, replied, (call) => ({ kind: 'rotate', call }));
   }
 
-  retire(node: number): void {
+  retire(node: number, mark = 'a node was removed for good'): void {
     this.#retired.add(node);
     const machine = this.nodes[node]!;
     machine.mayRun = false;
     machine.crash();
-    this.mark('a node was removed for good', node);
+    this.mark(mark, node);
   }
 
   isRetired(node: number): boolean {

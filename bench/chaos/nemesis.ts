@@ -22,7 +22,7 @@ interface Fault {
 
 const FAULTS: readonly Fault[] = [
   { name: 'restart', weight: 25, tolerance: 'none', strike: (nemesis) => nemesis.restart() },
-  { name: 'kill', weight: 30, tolerance: 'stale reads', strike: (nemesis) => nemesis.kill([]) },
+  { name: 'kill', weight: 30, tolerance: 'lost progress', strike: (nemesis) => nemesis.kill([]) },
   { name: 'kill all', weight: 5, strike: (nemesis) => nemesis.killAll() },
   { name: 'standstill', weight: 15, strike: (nemesis) => nemesis.reportStall() },
   { name: 'one-way cut', weight: 15, strike: (nemesis) => nemesis.cutOneWay() },

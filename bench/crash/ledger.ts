@@ -66,8 +66,12 @@ export interface Certificate {
   revocation: 'none' | 'asked' | 'acknowledged';
 }
 
-/** What clients may notice during a fault. Each level includes the ones before it. */
-export type Tolerance = 'none' | 'stale reads' | 'failed flows';
+/**
+ * What clients may notice during a fault. Each level includes the ones before it. `lost progress`:
+ * an earlier status of an authorization, a challenge or an order that was not valid yet, because
+ * those answers do not wait for a peer.
+ */
+export type Tolerance = 'none' | 'lost progress' | 'failed flows';
 
 export class Ledger {
   readonly accounts = new Map<string, Account>();
@@ -103,10 +107,11 @@ export class Ledger {
   }
 
   /** One comparison; what it found to be wrong is kept. */
-  check(isRight: boolean, what: () => string): void {
+  check(isRight: boolean, what: () => string, isProgress = false): void {
     this.#checks++;
     if (isRight) return;
-    (this.#isExcusing ? this.excused : this.violations).push(what());
+    const isExcused = isProgress ? this.#isExcusing : this.tolerance === 'failed flows';
+    (isExcused ? this.excused : this.violations).push(what());
   }
 
   /** A client failed to complete its flow. */
@@ -186,7 +191,8 @@ export class Ledger {
   #advance(ladder: LadderName, from: string, to: string, url: string): boolean {
     const next: Readonly<Record<string, readonly string[]>> = LADDERS[ladder];
     const isForward = to in next && (from === to || (next[from]?.includes(to) ?? false));
-    this.check(isForward, () => `${url} went from ${from} to ${to}`);
+    const wasAcknowledged = ladder === 'order' && from === 'valid';
+    this.check(isForward, () => `${url} went from ${from} to ${to}`, !wasAcknowledged);
     return isForward;
   }
 

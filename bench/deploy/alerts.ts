@@ -86,6 +86,14 @@ export const ALERTS: readonly Alert[] = [
     fix: 'Run `akamu cluster status`. If the node is permanently gone, remove it with `akamu node remove`.',
   },
   {
+    alert: 'AkamuWritesUnreplicated',
+    expr: 'rate(akamu_gossip_acknowledgements_total{outcome!="replicated"}[10m]) > 0',
+    for: '15m',
+    severity: 'warning',
+    summary: 'No peer confirms the writes of {{ $labels.instance }} in time',
+    fix: 'Run `akamu cluster status`. Until a peer has them, these writes are on one disk only.',
+  },
+  {
     alert: 'AkamuNodeBehind',
     expr: 'akamu_gossip_peer_lag_events > 1000',
     for: '15m',

@@ -46,6 +46,7 @@ const PANEL_TITLES: { readonly [name in MetricName]: string } = {
   akamu_gossip_leases: 'Active leases',
   akamu_gossip_sealed_bytes_total: 'Gossip traffic',
   akamu_gossip_refusals_total: 'Rejected peer messages',
+  akamu_gossip_acknowledgements_total: 'Responses that waited for a peer',
   akamu_gossip_relays_total: 'Forwarded requests',
   akamu_gossip_relay_seconds: 'Forwarding latency',
   akamu_gossip_redemptions_total: 'Nonce checks on older nodes',

@@ -205,6 +205,7 @@ function change(tx: Transaction, account: Draft, payload: JsonObject): void {
 
 function accountBody(tx: Transaction, policy: Policy, account: Draft): JsonObject {
   const { fields, id } = account;
+  tx.acknowledge(account);
   const binding = registerMember(account, 'eab', 'jws');
   return {
     status: accountStatus(tx, account),

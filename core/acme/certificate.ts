@@ -50,6 +50,8 @@ export function revokeCertificate(call: Call): Outcome {
   const reason = isHearsay ? REVOCATION_REASONS.cessationOfOperation : given;
   const { account } = signed!;
   const by = account === undefined ? 'its key' : `account ${account.id}`;
+  // Clients treat `alreadyRevoked` as a confirmation too.
+  tx.acknowledge(certificate);
   if (!revoke(tx, certificate, reason, { by, via: 'acme' })) {
     throw problem('alreadyRevoked', 'the certificate is already revoked');
   }
@@ -87,6 +89,7 @@ function download(
   if (account !== signed!.account!.id) {
     throw problem('unauthorized', 'this certificate belongs to another account');
   }
+  tx.acknowledge(certificate);
   return answer(200, {
     body: chainOf(policy, certificate, chain),
     contentType: 'application/pem-certificate-chain',

@@ -40,6 +40,7 @@ export function changeKey(call: Call): Outcome {
   }
   const holder = accountOfKey(tx, key.thumbprint);
   if (holder.account !== undefined) {
+    tx.acknowledge(holder.account);
     const who = holder.account.id === account.id ? 'this account' : 'another account';
     throw problem('malformed', `${who} already uses this key`, {
       status: 409,
@@ -64,6 +65,7 @@ export function changeKey(call: Call): Outcome {
       keys: keysWith(account, old.value.thumbprint),
     }),
   });
+  tx.acknowledge(account);
   audit(tx, { kind: 'account-key-changed', account: account.id });
   return answer(200, { location: accountUrl(policy, account.id) });
 }

@@ -1,7 +1,7 @@
 // The ACME module (RFC 8555): its kinds, commands, jobs and leased work, and what it derives from
 // records as they are stored.
 
-import type { Context, Module, Transaction } from '../contract/akamu.ts';
+import type { Akamu, Context, Module, Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
 import { keyOf, type Record } from '../crdt/record.ts';
 import { noteSigned } from '../issuance-log/module.ts';
@@ -35,9 +35,9 @@ import { crlsOf, ratesOf, reusableOf } from './state.ts';
 export const acme = {
   kinds: [ACCOUNT, ORDER, CERTIFICATE, AUTHORIZATION, KEY, COMPROMISED_KEY, EAB, CRL, ...RESERVED],
   commands: {
-    deactivate: { run: deactivateAccount },
-    'create-eab': { run: createEabKey },
-    'revoke-eab': { run: revokeEabKey },
+    deactivate: { run: deactivateAccount, isAcknowledged: true },
+    'create-eab': { run: createEabKey, isAcknowledged: true },
+    'revoke-eab': { run: revokeEabKey, isAcknowledged: true },
     'mail-reply': { run: takeMailReply },
   },
   jobs: {
@@ -82,12 +82,10 @@ export const acme = {
       noteSigned(tx, order, signed);
     },
   },
-  overloaded: (node, input) => {
-    return turnAway(
-      node,
-      input.kind === 'request' && input.web.method === 'POST',
-      'the server is too busy; try again',
-    );
+  overloaded: (node, input) => turnAway(node, isPost(input), 'the server is too busy; try again'),
+  unreplicated: (node, input) => {
+    const why = 'the result is saved on this node, but no other node has confirmed it; try again';
+    return turnAway(node, isPost(input), why);
   },
   committed: (node, commit) => {
     for (const record of commit.records) derive(node, commit, record);
@@ -98,6 +96,10 @@ export const acme = {
     return { ...theirs, fields: { ...theirs.fields, made: ours.fields['made']! } };
   },
 } satisfies Module;
+
+function isPost(input: Akamu['input']): boolean {
+  return input.kind === 'request' && input.web.method === 'POST';
+}
 
 function derive(node: Context, { isNew, isBulk }: Commit, record: Record): void {
   const { policy, now } = node;

@@ -138,8 +138,10 @@ function findAccount(tx: Transaction, kid: string): Draft {
 /** RFC 8555 §7.3.6 wants status 401, where other cases of `unauthorized` have 403. */
 export function requireValid(tx: Transaction, account: Draft): void {
   const status = accountStatus(tx, account);
-  if (status !== 'valid')
-    throw problem('unauthorized', `the account is ${status}`, { status: 401 });
+  if (status === 'valid') return;
+  // This is also the answer to a repeated deactivation.
+  tx.acknowledge(account);
+  throw problem('unauthorized', `the account is ${status}`, { status: 401 });
 }
 
 /** What a handler gets. */

@@ -2,7 +2,7 @@
 // Invariant: a handler runs only if its route's conditions hold, and every response to a POST has a
 // fresh nonce, including errors (RFC 8555 §6.5).
 
-import { type ClientRequest, progressOf, relay } from '../cluster/forwarding.ts';
+import { type ClientRequest, isServedInstead, relay } from '../cluster/forwarding.ts';
 import type { Akamu, Context, Transaction } from '../contract/akamu.ts';
 import { CA_PATHS } from '../contract/ca-paths.ts';
 import type { WebResponse } from '../contract/effect.ts';
@@ -189,10 +189,8 @@ function dispatch(tx: Transaction, input: ClientRequest): WebResponse | Wait {
 function isKnown(tx: Transaction, error: Problem): boolean {
   const circle = coverageOf(error);
   if (circle === 'nobody') return true;
-  const { forwarding } = progressOf(tx.memory);
-  const isCreatorAway = forwarding?.to === undefined && forwarding?.isInstead === true;
   const isForCreator = error.status === 404 || error.extras.isForCreator === true;
-  return tx.syncBarrier('a refusal', circle) && !(isCreatorAway && isForCreator);
+  return tx.syncBarrier('a refusal', circle) && !(isServedInstead(tx) && isForCreator);
 }
 
 function runRoute(

@@ -44,6 +44,7 @@ export function updateOrder(call: Call): Outcome {
     throw problem('malformed', 'orders are fetched with POST-as-GET: the payload must be empty');
   }
   if (storedStatus(order, 'status') !== 'valid' || canceledMsOf(order) !== undefined) {
+    if (canceledMsOf(order) !== undefined) tx.acknowledge(order);
     const detail = 'only a valid order can be canceled';
     throw problem('autoRenewalCancellationInvalid', detail);
   }
@@ -80,6 +81,7 @@ export function currentCertificate(call: Call): Outcome {
   if (certificate === undefined) {
     throw problem('malformed', 'certificate not found', { status: 404 });
   }
+  tx.acknowledge(certificate);
   const { notBeforeMs, notAfterMs } = certificateSpec(certificate);
   const nextMs = found.kind === 'issued' ? termOf(order, index + 1).notBeforeMs : 0;
   const freshMs = Math.max(0, Math.min(nextMs, notAfterMs) - tx.now.wallMs);
@@ -105,6 +107,7 @@ function requireOwner({ signed }: Call, order: Draft): void {
 /** §3.1.2, §3.3: a canceled or expired order gets the same error for GET and POST. */
 function requireGoingOn(tx: Transaction, order: Draft): void {
   if (canceledMsOf(order) !== undefined) {
+    tx.acknowledge(order);
     throw problem('autoRenewalCanceled', 'the order was canceled');
   }
   if (orderSpec(order).autoRenewal!.endMs <= tx.now.wallMs) {

@@ -8,7 +8,7 @@ export const ca = {
   kinds: [CA_FILE],
   commands: {
     'ca-files': { run: listCaFiles, runsUnready: true },
-    'add-ca-file': { run: addCaFile, runsUnready: true },
+    'add-ca-file': { run: addCaFile, runsUnready: true, isAcknowledged: true },
     'own-certificate': { run: recordOwnCertificate },
   },
 } satisfies Module;

@@ -73,6 +73,13 @@ export function relay(
   return forwarding.to === undefined ? undefined : conclude(tx, cluster, forwarding, input.web);
 }
 
+/** Whether this node serves the request because the creator of its object is unavailable. */
+export function isServedInstead(tx: Transaction): boolean {
+  if (tx.isSingleNode) return false;
+  const { forwarding } = progressOf(tx.memory);
+  return forwarding?.to === undefined && forwarding?.isInstead === true;
+}
+
 /** Registers a call to a peer. Returns what the request waits for. */
 export function awaitCall(tx: Transaction, call: 'relay' | 'redeem', request: number) {
   const id = `${call} ${request}`;

@@ -12,8 +12,8 @@ import { announceRotation, mayRotate } from './rotation.ts';
 export const cluster = {
   commands: {
     status: inCluster((tx, gossip, _: unknown) => clusterStatus(tx, gossip)),
-    register: inCluster(registerNode),
-    remove: inCluster(removeNode),
+    register: { ...inCluster(registerNode), isAcknowledged: true },
+    remove: { ...inCluster(removeNode), isAcknowledged: true },
     'may-rotate': inCluster(mayRotate),
     rotated: inCluster(announceRotation),
   },

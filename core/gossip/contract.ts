@@ -3,7 +3,7 @@
 
 import type { RangeQuery, Selection } from '../crdt/columns.ts';
 import type { Timestamp } from '../crdt/hlc.ts';
-import type { Draft, Record, RecordKey } from '../crdt/record.ts';
+import type { Dot, Draft, Record, RecordKey } from '../crdt/record.ts';
 import type { ReplicaState, ReplicaUpdate } from '../crdt/replica.ts';
 import type { DeltaLimits } from '../crdt/serve.ts';
 import type { VersionVector } from '../crdt/version-vector.ts';
@@ -92,6 +92,32 @@ export type NetworkEffect =
       readonly farewells: readonly string[];
     };
 
+/**
+ * What an important answer waits for. `replicated`: a peer's disk, but it is sent anyway if no peer
+ * confirms in time. `strict`: the same, but it fails instead. `local`: only this node's disk.
+ */
+export const DURABILITIES = ['replicated', 'strict', 'local'] as const;
+export type Durability = (typeof DURABILITIES)[number];
+
+/** How a held answer ends: a peer has its write, it is sent without one, or it is not sent. */
+export const ACK_OUTCOMES = ['replicated', 'unreplicated', 'rejected'] as const;
+export type AckOutcome = (typeof ACK_OUTCOMES)[number];
+
+/** Ends the wait of a held answer. If it is `rejected`, an error for the request follows. */
+export interface Release {
+  readonly kind: 'release';
+  readonly request: number;
+  readonly outcome: AckOutcome;
+}
+
+/** What a message proves to be on its sender's disk. */
+export interface Stored {
+  /** The sender's version vector. A partial delta has none. */
+  readonly vector: VersionVector | undefined;
+  /** The last write of our current origin that its vector covers. */
+  readonly last?: Dot | undefined;
+}
+
 /** Starts a sync. `seen` is the peer's last known vector. */
 export interface Sync {
   readonly kind: 'sync';
@@ -146,6 +172,8 @@ export type MemoryInput =
       readonly descriptor: NodeDescriptor;
     }
   | { readonly kind: 'rotated'; readonly descriptor: NodeDescriptor }
+  /** The answer to this request waits until a peer has these writes. Ends with `release`. */
+  | { readonly kind: 'hold'; readonly request: number; readonly dots: readonly Dot[] }
   // What the application reports about its own calls and clients.
   | { readonly kind: 'heard' | 'unresponsive' | 'legacy'; readonly peer: string }
   | { readonly kind: 'client-request' | 'want-barrier' | 'retry-peers' };
@@ -161,6 +189,7 @@ export type GossipEffect =
   | NetworkEffect
   | LogEffect
   | MarkEffect
+  | Release
   /** Commit this replica state and its records together. */
   | { readonly kind: 'commit'; readonly update: ReplicaUpdate }
   | { readonly kind: 'write'; readonly record: Draft }
@@ -193,6 +222,7 @@ export interface SyncResult {
   readonly followUp: FollowUp;
   /** Its version vector, if the message had it. */
   readonly seen: VersionVector | undefined;
+  readonly stored?: Stored | undefined;
   /** Its expiry clock: see ReplicaState. */
   readonly clockMs: number;
   /** Whether the digests match, if they could be compared. */

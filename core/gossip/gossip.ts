@@ -23,9 +23,11 @@ import type { Schema } from '../crdt/schema.ts';
 import type { DeltaLimits } from '../crdt/serve.ts';
 import { assert, unreachable } from '../lib/assert.ts';
 import { LIMITS } from '../lib/limits.ts';
+import { Acknowledgements } from './acknowledgements.ts';
 import { Bootstrap } from './bootstrap.ts';
 import { Conflicts } from './conflicts.ts';
 import type {
+  Durability,
   GossipEffect,
   Instant,
   MemoryInput,
@@ -62,6 +64,8 @@ export interface GossipOptions extends RoundOptions, MembershipOptions {
   readonly bulkPage?: DeltaLimits;
   /** How long tombstones are kept. The clock of a peer that is silent for longer is ignored. */
   readonly tombstoneTtlMs?: number;
+  /** Default: `replicated`. */
+  readonly durability?: Durability;
 }
 
 /** What the application provides. `seed` is any 32 bits, so that nodes do not run in lockstep. */
@@ -78,6 +82,8 @@ export class Gossip {
   readonly membership: MembershipView;
   readonly rounds: Pick<Rounds, 'seenBy' | 'isReachable' | 'live'>;
   readonly peers: Pick<Peers, 'statusOf' | 'isLegacy' | 'isAvailable' | 'syncedMonoMs'>;
+  readonly acknowledgements: Pick<Acknowledgements, 'mustWait'>;
+  readonly #acks: Acknowledgements;
   readonly #membership: Membership;
   readonly #rounds: Rounds;
   readonly #peers: Peers;
@@ -94,12 +100,14 @@ export class Gossip {
   readonly #lines = new Effects();
 
   constructor(options: GossipOptions, { schema, validator, sha256, seed }: GossipParts) {
-    const { page, bulkPage = page, fanOut, intervalMs } = options;
+    const { page, bulkPage = page, fanOut, intervalMs, durability = 'replicated' } = options;
     const hash = (this.hash = keyedHash(options.digestKey, sha256));
     const membership = new Membership(options, ~seed);
     this.membership = this.#membership = membership;
     this.rounds = this.#rounds = new Rounds({ peers: [], intervalMs, fanOut }, seed);
     this.peers = this.#peers = new Peers(membership, this.#rounds);
+    this.#acks = new Acknowledgements(durability, membership, this.#rounds, this.#peers);
+    this.acknowledgements = this.#acks;
     this.#bootstrap = new Bootstrap(schema, intervalMs);
     this.#maintenance = new Maintenance(hash, intervalMs);
     this.#votes = new ClockVotes(options.tombstoneTtlMs ?? LIMITS.tombstoneTtlMs);
@@ -118,6 +126,7 @@ export class Gossip {
       this.#membership.handshakes.nextMonoMs,
       this.#peers.barrier.nextMonoMs,
       this.#bootstrap.nextMonoMs,
+      this.#acks.nextMonoMs,
     );
   }
 
@@ -157,6 +166,9 @@ export class Gossip {
       case 'synced':
         this.#synced(input.peer, input.isResponse, input.result, monoMs, out);
         break;
+      case 'hold':
+        this.#acks.hold(input.request, input.dots, monoMs, out);
+        break;
       case 'configure':
         this.#membership.configure(input.peers);
         break;
@@ -177,8 +189,10 @@ export class Gossip {
         this.#peers.heard(input.peer, monoMs);
         break;
       case 'unresponsive':
+        this.#peers.unresponsive(input.peer, monoMs, out);
+        break;
       case 'legacy':
-        this.#peers[input.kind](input.peer);
+        this.#peers.legacy(input.peer);
         break;
       case 'client-request':
         this.#quietFromMs = node.now.wallMs + LIMITS.quietMs;
@@ -340,6 +354,7 @@ export class Gossip {
       this.#bootstrap.keep(membership.peers);
       this.#sessions.codecs.keep(membership.members);
       this.#peers.prune();
+      this.#acks.prune();
     }
     this.#logFirstContacts(node);
     out.push(...news, ...this.#lines.list.splice(0));
@@ -354,6 +369,7 @@ export class Gossip {
     if (membership.isLoaded && membership.announcements.takeDue(monoMs))
       out.push({ kind: 'queue', input: { kind: 'publish' } });
     this.#peers.startBarrier(monoMs, out);
+    this.#acks.flush(monoMs, out);
     const ended = this.#peers.barrier.takeEnded(monoMs);
     if (ended === undefined) return;
     for (const peer of ended.late)
@@ -390,6 +406,7 @@ export class Gossip {
       this.#membership.restarted(peer);
     this.#heard(peer, isResponse, monoMs, out);
     this.#peers.synced(peer, isResponse, result, monoMs, out);
+    this.#acks.heard(peer, isResponse, result.stored, out);
     if (gain === undefined) return;
     this.#bootstrap.brought(gain.kinds);
     if (gain.isComplete && isResponse && this.#bootstrap.met(peer, gain.isEstablished, monoMs))

@@ -50,11 +50,12 @@ export function mergeDelta(
   const added = put.filter((record) => !store.stored(record) && !state.schema.isTombstone(record));
   const kinds = added.map(({ kind }) => kind);
   const gain = { kinds, isComplete: result === 'complete', isEstablished: delta.isEstablished };
+  const stored = { vector: about.seen, last: delta.known ?? undefined };
   if (agrees !== false || !merger.conflicts.mayReconcile(peer, store.now.monoMs)) {
     out.commit(replica, receipt);
     const isMore = result === 'merged' && delta.next !== null;
     const isDeferred = result === 'waits';
-    return { ...about, followUp: isMore ? 'again' : 'rest', isDeferred, agrees, gain };
+    return { ...about, followUp: isMore ? 'again' : 'rest', isDeferred, agrees, gain, stored };
   }
   out.mark('a divergence was noticed');
   out.log('error', 'replicas have diverged; starting a full sync', { peer });
@@ -62,7 +63,7 @@ export function mergeDelta(
   const scrubbing = state.scrub === null ? beginScrub(state) : state;
   out.commit(replica, { ...receipt, state: pullEverything(scrubbing, peer) });
   // Wait for the next round, so that a divergence that never heals cannot flood the network.
-  return { ...about, followUp: 'rest', agrees, gain };
+  return { ...about, followUp: 'rest', agrees, gain, stored };
 }
 
 /** The delta with conflicts resolved; undefined if it is invalid. */

@@ -64,8 +64,12 @@ export class Peers {
     this.#unresponsive.delete(peer);
   }
 
-  unresponsive(peer: string): void {
+  /** Its clients will come here, and its last acknowledged writes may be on one other peer only. */
+  unresponsive(peer: string, monoMs: number, out: Effects): void {
+    if (this.#unresponsive.has(peer)) return;
     this.#unresponsive.add(peer);
+    for (const other of this.#membership.peers)
+      if (this.isAvailable(other) && this.#rounds.ask(other, monoMs)) this.sync(other, out);
   }
 
   legacy(peer: string): void {

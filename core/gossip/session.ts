@@ -110,7 +110,12 @@ export function answerRequest(
   const isBehind = needsRepair || !coversAll(vectorOf(store.replica), request.vector);
   const followUp = isBehind && piggyback === undefined ? 'again' : 'rest';
   const { vector: seen, clockMs, origin } = request;
-  return { followUp, seen, clockMs, origin: origin ?? undefined, protocol, reply };
+  // Piggybacked requests and those with a cursor are sent without waiting for the peer's disk.
+  const isDurable = piggyback === undefined && request.cursor === null && seen.size > 0;
+  // If the peer has more of our writes than we do, their dots may since have been reused.
+  const isOurs = (seen.get(store.replica.origin) ?? 0) <= store.replica.seq;
+  const stored = isDurable && isOurs ? { vector: seen } : undefined;
+  return { followUp, seen, stored, clockMs, origin: origin ?? undefined, protocol, reply };
 }
 
 /** Merges the delta that a peer responded with. */

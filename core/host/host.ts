@@ -114,6 +114,7 @@ export class Host {
     if (this.#withholdsVotes && this.#revealsVotes(effect)) return;
     switch (effect.kind) {
       case 'persist':
+      case 'release':
         break;
       case 'respond':
         this.#requests.take(effect.request)?.(effect.response);

@@ -37,9 +37,9 @@ export const ENTRY = kind('kv-entry', {
 export const kv = {
   kinds: [ENTRY],
   commands: {
-    'kv-get': { run: get },
-    'kv-put': { run: put },
-    'kv-delete': { run: remove },
+    'kv-get': { run: get, isAcknowledged: true },
+    'kv-put': { run: put, isAcknowledged: true },
+    'kv-delete': { run: remove, isAcknowledged: true },
     'kv-lease': { run: lease },
   },
   // An expired lease needs no action: the next node to ask takes it over.

@@ -49,6 +49,12 @@ export const LIMITS = {
   barrierMs: 2_000,
   /** Minimum time between the starts of two barriers, because any client can trigger one. */
   barrierPauseMs: 100,
+  /** How long an answer waits for a peer to store its write. */
+  acknowledgeMs: 1_000,
+  /** If the write is not confirmed after this long, it is pushed to all peers and not just one. */
+  acknowledgeRetryMs: 100,
+  /** Minimum time between two warnings about writes that no peer confirmed. */
+  acknowledgeWarningMs: 60_000,
   /** For this long after a member became unreachable, clients may refer to its last writes. */
   recentlyGoneMs: 60_000,
   /** Minimum time before orphaned records are adopted. */

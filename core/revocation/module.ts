@@ -7,9 +7,9 @@ import { revokeSerial } from './revoke.ts';
 
 export const revocation = {
   commands: {
-    revoke: { run: revokeSerial },
-    recall: { run: changeRecall },
-    'end-recall': { run: changeRecall },
+    revoke: { run: revokeSerial, isAcknowledged: true },
+    recall: { run: changeRecall, isAcknowledged: true },
+    'end-recall': { run: changeRecall, isAcknowledged: true },
     'note-replaced': { run: changeRecall },
     'advance-recalls': { run: advanceRecalls },
   },

@@ -6,7 +6,7 @@ import type { RangeQuery, Selection } from '../crdt/columns.ts';
 import type { Metadata } from '../crdt/metadata.ts';
 import type { Record, RecordKey } from '../crdt/record.ts';
 import type { ReplicaState } from '../crdt/replica.ts';
-import type { NetworkEffect, NetworkInput } from '../gossip/contract.ts';
+import type { NetworkEffect, NetworkInput, Release } from '../gossip/contract.ts';
 import type { GossipOptions } from '../gossip/gossip.ts';
 import type { LogEffect, MarkEffect } from '../lib/log.ts';
 import type { Result } from './result.ts';
@@ -90,6 +90,16 @@ export interface Load {
   readonly ranges: readonly RangeQuery[];
 }
 
+/** The answer to a client's request, or to a command. */
+export type Answer<A extends Pick<App, 'response'> = App> = {
+  readonly request: number;
+  /** It waits for the `release` of its request, as well as for the disk. */
+  readonly isHeld?: true;
+} & (
+  | { readonly kind: 'respond'; readonly response: A['response'] }
+  | { readonly kind: 'result'; readonly result: Result }
+);
+
 export type RuntimeEffect<A extends Pick<App, 'effect' | 'response' | 'event'>> =
   | A['effect']
   | Persist
@@ -97,7 +107,7 @@ export type RuntimeEffect<A extends Pick<App, 'effect' | 'response' | 'event'>> 
   | NetworkEffect
   | LogEffect<A['event']>
   | MarkEffect
-  | { readonly kind: 'respond'; readonly request: number; readonly response: A['response'] }
-  | { readonly kind: 'result'; readonly request: number; readonly result: Result }
+  | Answer<A>
+  | Release
   /** Send `tick` at this monotonic time. Replaces the previous `wake`. */
   | { readonly kind: 'wake'; readonly monoMs: number };

@@ -75,6 +75,11 @@ export const ADMIN_ERRORS = {
     status: 503,
     meaning: 'The node cannot tell whether the object exists, because other nodes are unreachable.',
   },
+  not_replicated: {
+    status: 503,
+    meaning:
+      'The change is saved on this node, but no peer has confirmed it and `durability` is `strict`.',
+  },
 } as const;
 
 export type AdminErrorCode = keyof typeof ADMIN_ERRORS;

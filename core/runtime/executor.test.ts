@@ -107,6 +107,20 @@ test('an effect caused by a released one does not overtake those still held', ()
   assert.equal(seen, ['a', 'b', 'c']);
 });
 
+test('a held answer needs both its commit and its release, and waits for no later commit', () => {
+  const { executor, turn, commits, seen } = rig();
+  const held = (kind: string, request: number): Effect => ({ kind, request, isHeld: true });
+  const release = (request: number, outcome: string) => ({ kind: 'release', request, outcome });
+  executor.submit([persist('a'), held('early', 1), held('late', 2), held('rejected', 3)]);
+  executor.submit([release(1, 'unreplicated'), release(3, 'rejected')]);
+  turn();
+  assert.equal(seen, []);
+  commits[0]!.done();
+  assert.equal(seen, ['early']);
+  executor.submit([persist('b'), release(2, 'replicated')]);
+  assert.equal(seen, ['early', 'late']);
+});
+
 test('in any schedule, effects follow their commits and sidecars, in order', () => {
   const move = fc.constantFrom('persist', 'vote', 'show', 'load', 'turn', 'commit', 'file');
   const property = fc.property(fc.array(move, { maxLength: 80, size: 'max' }), (moves) => {

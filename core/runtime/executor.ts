@@ -1,12 +1,15 @@
 // Runs a state machine: feeds it one input at a time and carries out its effects in order. The
-// server and the simulator both use it, with different ports. It interprets two kinds of effect,
-// `persist` and `load`; an effect table describes the rest.
-// Invariants: an effect that waits is performed only after every earlier persist is durable. A load
-// sees every earlier persist and no later one. After a failure no input is accepted (fail-stop).
+// server and the simulator both use it, with different ports. It interprets three kinds of effect,
+// `persist`, `load` and `release`; an effect table describes the rest.
+// Invariants: an effect that waits is performed only after every earlier persist is durable, and a
+// held answer only after its release as well. A load sees every earlier persist and no later one.
+// After a failure no input is accepted (fail-stop).
 
 import type { RecordKey } from '../crdt/record.ts';
+import type { Release } from '../gossip/contract.ts';
 import type { Now } from '../lib/time.ts';
 import { type Changes, CommitLog, type Failed, type Storage } from './commit-log.ts';
+import type { Answer } from './contract.ts';
 
 export interface StateMachine<I, E> {
   step(now: Now, input: I): readonly E[];
@@ -15,7 +18,7 @@ export interface StateMachine<I, E> {
 export interface EffectTable<E> {
   /** True if the effect reveals state, so that it must wait for earlier persists. */
   waits(effect: E): boolean;
-  /** Called for every effect except `persist`. */
+  /** Called for every effect except `persist` and `release`. */
   perform(effect: E): void;
 }
 
@@ -58,6 +61,8 @@ export class Executor<I, E extends { readonly kind: string }> {
   readonly #ports: ExecutorPorts<E>;
   readonly #log: CommitLog<E | Action>;
   readonly #inputs: I[] = [];
+  /** By request. `awaits` counts what is still missing of the two: the disk and the release. */
+  readonly #held = new Map<number, { readonly answer: E; awaits: number }>();
   #isStepping = false;
   #isStopped = false;
   #isHalted = false;
@@ -131,8 +136,28 @@ export class Executor<I, E extends { readonly kind: string }> {
   #dispatch(effect: E): void {
     if (effect.kind === 'persist') this.#log.append(effect as E & Changes);
     else if (effect.kind === 'load') this.#load(effect as E & Query);
+    else if (effect.kind === 'release') this.#endHold(effect as E & Release);
+    else if ((effect as Partial<Answer>).isHeld) this.#hold(effect as E & Answer);
     else if (!this.#log.isClean() && this.#table.waits(effect)) this.#log.hold(effect);
     else this.#perform(effect);
+  }
+
+  #hold(answer: E & Answer): void {
+    this.#held.set(answer.request, { answer, awaits: 2 });
+    this.afterDurable(() => this.#advance(answer.request));
+  }
+
+  /** A release does not wait for the disk, because its answer depends on no later persist. */
+  #endHold({ request, outcome }: Release): void {
+    if (outcome === 'rejected') this.#held.delete(request);
+    else this.#advance(request);
+  }
+
+  #advance(request: number): void {
+    const held = this.#held.get(request);
+    if (held === undefined || --held.awaits > 0) return;
+    this.#held.delete(request);
+    this.#release(held.answer);
   }
 
   /** A load need not wait, because storage serves it after the commits that it already has. */

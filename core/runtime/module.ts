@@ -30,6 +30,8 @@ export interface Command<A extends App = App, Input = never, T = object> {
   readonly run: (tx: Transaction<A>, input: Input, by: string | undefined) => Result<T> | Wait;
   /** Otherwise the command is refused until the node is ready. */
   readonly runsUnready?: true;
+  /** A successful result waits until a peer has every record that the command read or wrote. */
+  readonly isAcknowledged?: true;
 }
 
 /** One page of a job. */
@@ -92,6 +94,8 @@ export interface Module<A extends App = App> {
   };
   /** The response to a client request that cannot wait, because too many tasks do already. */
   overloaded?(node: Context<A>, input: A['input']): A['response'];
+  /** Replaces a response whose write no peer has stored, if the durability is `strict`. */
+  unreplicated?(node: Context<A>, input: A['input']): A['response'];
   /** Sees every commit, to maintain indexes. Returns local records to store with it. */
   committed?(node: Context<A>, commit: Commit): readonly Draft[] | void;
   /** The policy has been replaced. */

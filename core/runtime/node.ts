@@ -3,14 +3,15 @@
 // Invariant: every change is in a `persist` effect before any effect that reveals it.
 // Never here: what an input means (modules), or I/O.
 
-import type { RecordKey } from '../crdt/record.ts';
+import type { Dot, RecordKey } from '../crdt/record.ts';
 import type { GossipEffect, MemoryInput, NetworkInput, StoreInput } from '../gossip/contract.ts';
 import { ExpiryClock } from '../gossip/expiry-clock.ts';
 import { assert } from '../lib/assert.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { Now } from '../lib/time.ts';
 import type { Context } from './context.ts';
-import type { App, RuntimeEffect, RuntimeInput } from './contract.ts';
+import type { Answer, App, RuntimeEffect, RuntimeInput } from './contract.ts';
+import { HeldAnswers } from './held-answers.ts';
 import { Loads } from './loads.ts';
 import type { Job, Outcome, Page } from './module.ts';
 import type { Registry } from './registry.ts';
@@ -23,7 +24,9 @@ type Named = { readonly kind: string };
 
 interface Runnable<A extends App> extends Task {
   /** `next` runs after the commit. */
-  readonly run: (tx: Transaction<A>) => (Outcome<A> & { readonly next?: () => void }) | void;
+  readonly run: (
+    tx: Transaction<A>,
+  ) => (Outcome<A> & { readonly answer?: Answer<A>; readonly next?: () => void }) | void;
   readonly input: A['input'] | undefined;
 }
 
@@ -49,6 +52,7 @@ export class Node<A extends App, Command extends Named> {
   readonly #waiting = new WaitingRoom<Runnable<A>>();
   readonly #runnable: Runnable<A>[] = [];
   readonly #timed: readonly (readonly [name: string, job: Job<A>])[];
+  readonly #held: HeldAnswers<A>;
   #effects: RuntimeEffect<A>[] = [];
   #wasReady = false;
   #expiryClock: ExpiryClock | undefined;
@@ -60,6 +64,7 @@ export class Node<A extends App, Command extends Named> {
     this.#registry = registry;
     this.#state = new State(registry, options, seed);
     this.#loads = new Loads(this.#state.cache);
+    this.#held = new HeldAnswers(registry.modules);
     this.#timed = [...registry.jobs].filter(([, { timer }]) => timer);
   }
 
@@ -197,9 +202,11 @@ export class Node<A extends App, Command extends Named> {
     assert(command !== undefined, `there is a command named ${input.kind}`);
     this.#start(input.kind, (tx) => {
       const isRefused = tx.unready !== undefined && !command.runsUnready;
+      if (command.isAcknowledged) tx.acknowledgeReads();
       const result = isRefused ? notReady(tx.unready!) : command.run(tx, input as never, by);
       if ('key' in result) return { wait: result };
-      return { next: () => this.#effects.push({ kind: 'result', request, result }) };
+      if (!result.ok) tx.acknowledged = undefined;
+      return { answer: { kind: 'result', request, result } };
     });
   }
 
@@ -236,19 +243,32 @@ export class Node<A extends App, Command extends Named> {
     } finally {
       task.memory.isFirstAttempt = false;
     }
-    const { response, isRejected, wait, next } = outcome ?? {};
+    const { response, answer, isRejected, wait, next } = outcome ?? {};
     if (!isRejected) this.#commit(tx);
     if (response !== undefined)
-      this.#effects.push({ kind: 'respond', request: task.request!, response });
+      this.#answer({ kind: 'respond', request: task.request!, response }, tx.acknowledged, task);
+    if (answer !== undefined) this.#answer(answer, tx.acknowledged, task);
     if (wait !== undefined && !this.#turnsAway(task)) {
       this.#waiting.enter(task, wait.key, tx.now.monoMs + wait.ms);
     }
     next?.();
   }
 
+  /** Emits an answer. It is held if it acknowledges writes that no peer is known to have. */
+  #answer(answer: Answer<A>, dots: readonly Dot[] | undefined, { input }: Runnable<A>): void {
+    if (dots === undefined || !this.#state.gossip!.acknowledgements.mustWait(dots)) {
+      this.#effects.push(answer);
+      return;
+    }
+    this.#effects.push(this.#held.hold(answer, input));
+    this.#gossip({ kind: 'hold', request: answer.request, dots });
+  }
+
   #commit(tx: Transaction<A>): void {
     const persist = this.#state.commit(tx);
     if (persist !== undefined) {
+      // The last dot implies the earlier ones, because a version vector has no gaps.
+      if (persist.records.length > 0) tx.acknowledged?.push(persist.records.at(-1)!.dot);
       this.#effects.push(persist);
       this.#gossip({
         kind: 'committed',
@@ -277,7 +297,9 @@ export class Node<A extends App, Command extends Named> {
       const tasks = this.#waiting.leave(effect.key);
       for (const { memory } of tasks) memory.barrier = effect.coverage;
       this.#runnable.push(...tasks);
-    } else this.#effects.push(effect);
+    } else if (effect.kind === 'release')
+      this.#effects.push(effect, ...this.#held.release(this.#state, effect));
+    else this.#effects.push(effect);
   }
 
   #park(task: Runnable<A>, reason: unknown): void {

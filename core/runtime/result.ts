@@ -37,3 +37,10 @@ export function peersUnreachable(error: string): Refusal {
   const fix = 'retry, or check the nodes with: akamu cluster status';
   return refusal('peers_unreachable', `${error}, and some nodes are unreachable`, fix);
 }
+
+/** Replaces a result whose write no peer has stored, if the durability is `strict`. */
+export const NOT_REPLICATED = refusal(
+  'not_replicated',
+  'the change is saved on this node, but no peer has confirmed it',
+  'it replicates when a peer is back; check the nodes with: akamu cluster status',
+);

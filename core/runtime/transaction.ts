@@ -6,7 +6,14 @@
 import type { RangeQuery, Selection } from '../crdt/columns.ts';
 import type { Timestamp } from '../crdt/hlc.ts';
 import type { Recent } from '../crdt/recent.ts';
-import { type Draft, type Fields, keyText, type Record, type RecordKey } from '../crdt/record.ts';
+import {
+  type Dot,
+  type Draft,
+  type Fields,
+  keyText,
+  type Record,
+  type RecordKey,
+} from '../crdt/record.ts';
 import type { ReplicaState, ReplicaUpdate } from '../crdt/replica.ts';
 import {
   COVERAGES,
@@ -130,6 +137,9 @@ export class Transaction<A extends App = App> implements Store {
   readonly deferred: GossipEffect[] = [];
   /** See Persist. */
   sidecar: string | undefined;
+  /** The stored writes that the answer shows; undefined if the answer waits for no peer. */
+  acknowledged: Dot[] | undefined;
+  #acknowledgesReads = false;
   readonly #backing: Backing<A>;
   readonly #cache: Cache;
   /** Created by the first write, because most handlers only read. */
@@ -170,9 +180,7 @@ export class Transaction<A extends App = App> implements Store {
     // Most handlers only read, and most reads come before any write.
     const draft = this.#drafts?.get(keyText(key));
     if (draft !== undefined) return draft;
-    const found = this.#cache.get(key);
-    if (found === undefined) throw new Miss([key], []);
-    return found ?? undefined;
+    return this.stored(key);
   }
 
   /** The cached stored version: null if there is no record, undefined if it is not cached. */
@@ -184,7 +192,28 @@ export class Transaction<A extends App = App> implements Store {
   stored(key: RecordKey): Record | undefined {
     const found = this.#cache.get(key);
     if (found === undefined) throw new Miss([key], []);
+    if (this.#acknowledgesReads && found !== null) this.acknowledged!.push(found.dot);
     return found ?? undefined;
+  }
+
+  /**
+   * Holds the answer until a peer has these records, and all that this transaction writes
+   * (core/gossip/acknowledgements.ts). Throws Miss if a record is not cached.
+   */
+  acknowledge(...keys: readonly RecordKey[]): void {
+    if (this.isSingleNode) return;
+    const dots = (this.acknowledged ??= []);
+    for (const key of keys) {
+      // A new record is not cached. A write that changes nothing takes no dot, so the old one counts.
+      const record = this.drafts.has(keyText(key)) ? this.peek(key) : this.stored(key);
+      if (record) dots.push(record.dot);
+    }
+  }
+
+  /** The same for every record that is read from now on. */
+  acknowledgeReads(): void {
+    this.acknowledge();
+    this.#acknowledgesReads = !this.isSingleNode;
   }
 
   /** The stored versions of all these keys. */
@@ -291,6 +320,7 @@ export class Transaction<A extends App = App> implements Store {
   select(selection: Selection): readonly Record[] {
     const found = this.memory.selections.get(selectionText(selection));
     if (found === undefined) throw new Miss([], [selection]);
+    if (this.#acknowledgesReads) for (const { dot } of found) this.acknowledged!.push(dot);
     return found;
   }
 

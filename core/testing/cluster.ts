@@ -88,7 +88,8 @@ export class Cluster {
     const peers = this.#names.map(urlOf).filter((url) => url !== self.url);
     const gossip = { self, peers, intervalMs: 1000, fanOut: 0, page: this.#page, digestKey };
     const protocol = this.protocols.get(node) ?? PROTOCOL;
-    const rig = new Rig({ ...options, node, gossip: { ...gossip, protocol } });
+    const { durability = 'local' } = options;
+    const rig = new Rig({ ...options, node, gossip: { ...gossip, protocol, durability } });
     rig.settle = (isAnswered) => this.#settle(isAnswered);
     return rig;
   }

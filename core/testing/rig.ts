@@ -111,6 +111,8 @@ export interface RigOptions {
   readonly limits?: NodeOptions['limits'];
   readonly node?: string;
   readonly gossip?: ClusterOptions;
+  /** For the nodes of a `Cluster`. The default is `local`, so that a test decides when records travel. */
+  readonly durability?: ClusterOptions['durability'];
   /** The database of an earlier rig, to start from. */
   readonly database?: Map<string, Record>;
   /** Its small facts; without them only the position is guessed from the records. */
@@ -160,6 +162,8 @@ export class Rig {
   readonly #responses = new Map<number, WebResponse>();
   /** Who waits for the answer to a request that another node has handed on. */
   readonly #nodes = new Map<number, (response: WebResponse) => void>();
+  /** The answers that wait for their release, by request. */
+  readonly #heldAnswers = new Map<number, Effect>();
   #requests = 0;
 
   constructor(options: RigOptions = {}) {
@@ -266,7 +270,16 @@ export class Rig {
   }
 
   #carryOut(effect: Effect): Input | undefined {
+    if ('isHeld' in effect) {
+      const { isHeld: _, ...answer } = effect;
+      this.#heldAnswers.set(effect.request, answer);
+      return undefined;
+    }
     switch (effect.kind) {
+      case 'release':
+        if (effect.outcome !== 'rejected') this.#carryOut(this.#heldAnswers.get(effect.request)!);
+        this.#heldAnswers.delete(effect.request);
+        return undefined;
       case 'persist':
         this.persists++;
         for (const record of effect.records) requireSound(record);

@@ -211,6 +211,7 @@ test('the cluster page: [gossip] has its defaults', () => {
     tombstoneTtlSecs: 604800,
     ownershipTtlSecs: 150,
     fanOut: 0,
+    durability: 'replicated',
     clockSkewToleranceSecs: 604800,
     gossipEnvelopeMaxAgeSecs: undefined,
     listenAddr: undefined,

@@ -30,6 +30,8 @@ export function watchCore(metrics: Metrics): Watch {
     effect: (effect) => {
       if (cause?.kind === 'validated') countAttempt(metrics, cause.attempt.type, effect);
       if (effect.kind === 'log' && effect.event !== undefined) countEvent(metrics, effect.event);
+      if (effect.kind === 'release')
+        metrics.increment('akamu_gossip_acknowledgements_total', { outcome: effect.outcome });
     },
     commit: (seconds) => metrics.observe('akamu_store_commit_seconds', seconds),
   };

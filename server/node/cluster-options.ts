@@ -54,6 +54,7 @@ export function gossipOptions(
     isGenuine: (descriptor) => !('fault' in readDescriptor(descriptor)),
     intervalMs: config.intervalSecs * 1000,
     fanOut: config.fanOut,
+    durability: config.durability,
     page: PAGE,
     bulkPage: BULK_PAGE,
     ownershipTtlMs: config.ownershipTtlSecs * 1000,

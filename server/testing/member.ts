@@ -72,6 +72,7 @@ const GOSSIP: GossipConfig = {
   ownershipTtlSecs: 5,
   discovery: false,
   fanOut: 0,
+  durability: 'replicated',
   clockSkewToleranceSecs: 30,
   gossipEnvelopeMaxAgeSecs: undefined,
 };

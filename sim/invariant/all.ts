@@ -52,6 +52,7 @@ import { storms } from './storms.ts';
 import { succession } from './succession.ts';
 import { timestamps } from './timestamps.ts';
 import { tombstones } from './tombstones.ts';
+import { twoDisks } from './two-disks.ts';
 import { vector } from './vector.ts';
 import { watermarks } from './watermarks.ts';
 import { wrongClock } from './wrong-clock.ts';
@@ -110,4 +111,5 @@ export const CHECKERS: readonly CheckerFactory[] = [
   expiryVotes,
   succession,
   announcements,
+  twoDisks,
 ];

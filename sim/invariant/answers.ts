@@ -75,9 +75,11 @@ function follow(
     input.kind === 'request' ? taken(input.web, effects, model, now, node, world) : undefined;
   for (const effect of effects) {
     if (effect.kind === 'persist') model.apply(effect.records, effect.forget);
+    if (effect.kind === 'release' && effect.outcome !== 'rejected') open.delete(effect.request);
     if (effect.kind !== 'respond') continue;
     const web = open.get(effect.request);
-    open.delete(effect.request);
+    // In strict mode, a 503 may still take the place of a held response.
+    if (!effect.isHeld) open.delete(effect.request);
     const isAsked = input.kind === 'request' || input.kind === 'command';
     const isNew = isAsked && input.request === effect.request;
     const command = commands.get(effect.request);

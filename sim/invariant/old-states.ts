@@ -32,6 +32,7 @@ const REASONS: readonly OptionName[] = [
   'linkFaultsPerHour',
   'joins',
   'removals',
+  'destroy',
   'rotationsPerHour',
   'liars',
   'older',

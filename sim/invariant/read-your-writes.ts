@@ -151,7 +151,7 @@ function wrongAnswer(
   if (!isSettled || response.status !== 200 || response.route !== 'account') return undefined;
   const now = bodyOf(response)['contact'] ?? [];
   // A client that can switch nodes may have made a later write elsewhere.
-  const mayMove = world.options.sticky === 0 || world.options.removals > 0;
+  const mayMove = world.options.sticky === 0 || world.options.removals + world.options.destroy > 0;
   if (sameJson(now, contact) || mayMove) return undefined;
   const [before, shown] = [JSON.stringify(contact), JSON.stringify(now)];
   const end = `n${node} acknowledged the contacts ${before}, but returns ${shown}`;

@@ -23,8 +23,10 @@ import { selfRepair } from '../invariant/self-repair.ts';
 import { storms } from '../invariant/storms.ts';
 import { timestamps } from '../invariant/timestamps.ts';
 import { tombstones } from '../invariant/tombstones.ts';
+import { twoDisks } from '../invariant/two-disks.ts';
 import { vector } from '../invariant/vector.ts';
 import { watermarks } from '../invariant/watermarks.ts';
+import { planDestruction } from '../plan/destruction.ts';
 import { planFaults } from '../plan/faults.ts';
 import { planMembers } from '../plan/members.ts';
 import type { World } from '../world/world.ts';
@@ -34,7 +36,7 @@ import { kvReads } from './reads.ts';
 
 export const KV = {
   modules: new Registry<Akamu>([kv]),
-  planners: [planFaults, planMembers, planKv],
+  planners: [planFaults, planMembers, planKv, planDestruction],
   actors: [(world: World) => new KvClients(world)],
   checkers: [
     durability,
@@ -60,6 +62,7 @@ export const KV = {
     selfRepair,
     storms,
     expiryVotes,
+    twoDisks,
   ],
   requiredMarks: [
     'kv-put removed a value',

@@ -3,6 +3,7 @@
 
 import type { Options } from '../plan/options.ts';
 import { quiet } from '../plan/options.ts';
+import { ACKNOWLEDGEMENTS } from './acknowledgements.ts';
 import { CLOCK } from './clock.ts';
 import { CLUSTER } from './cluster.ts';
 import { COMMITS } from './commits.ts';
@@ -44,6 +45,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...JOBS,
   ...COMMITS,
   ...RELEASES,
+  ...ACKNOWLEDGEMENTS,
 ];
 
 /** Forty seconds of two busy nodes. Each mutant adds only the faults that it needs. */

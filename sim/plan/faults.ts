@@ -21,7 +21,7 @@ interface Kind {
 }
 
 /** A crash waits for fewer boundaries than this. A busy request crosses about a dozen. */
-const BOUNDARIES = 24;
+export const BOUNDARIES = 24;
 const MAX_FAULTS = 100_000;
 
 const KINDS: readonly Kind[] = [

@@ -150,6 +150,20 @@ export const OPTIONS = {
     swarm: [0, 0, 1],
     about: 'Nodes that are permanently removed during the run.',
   },
+  destroy: {
+    default: 0,
+    min: 0,
+    max: 1,
+    swarm: [0, 1],
+    about: 'Destroy one machine and its disk permanently, if two founding nodes remain.',
+  },
+  durability: {
+    default: 0,
+    min: 0,
+    max: 2,
+    swarm: [0, 0, 0, 0, 1, 2],
+    about: 'What acknowledgements wait for: 0 is replicated, 1 is strict and 2 is local.',
+  },
   rotationsPerHour: {
     default: 0,
     min: 0,

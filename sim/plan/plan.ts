@@ -47,6 +47,11 @@ export interface CrashDecision extends On {
   readonly downUs: number;
 }
 
+/** The same, but the machine and its disk are lost permanently. */
+export interface DestroyDecision extends On, Pick<CrashDecision, 'boundary' | 'unsynced'> {
+  readonly kind: 'destroy';
+}
+
 /** The process freezes: it takes no input and timers fire late, but connections stay open. */
 export interface PauseDecision extends On, Span {
   readonly kind: 'pause';
@@ -158,6 +163,7 @@ export type Fault =
   | JoinDecision
   | ReturnDecision
   | CrashDecision
+  | DestroyDecision
   | PauseDecision
   | ClockDecision
   | DiskDecision

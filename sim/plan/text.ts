@@ -76,6 +76,8 @@ function detailsText(decision: Decision): string {
   switch (decision.kind) {
     case 'crash':
       return `at boundary ${decision.boundary}, down for ${durationText(decision.downUs)}`;
+    case 'destroy':
+      return `at boundary ${decision.boundary}`;
     case 'pause':
       return `for ${durationText(decision.forUs)}`;
     case 'clock':

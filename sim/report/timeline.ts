@@ -13,6 +13,7 @@ type Kind = Fault['kind'] | 'stop' | 'remove';
 const KINDS: { readonly [K in Kind]: readonly [symbol: string, one: string, many?: string] } = {
   crash: ['X', 'crash', 'crashes'],
   stop: ['x', 'exit'],
+  destroy: ['T', 'destroyed machine'],
   pause: ['Z', 'pause'],
   clock: ['C', 'clock fault'],
   disk: ['D', 'disk fault'],

@@ -141,6 +141,7 @@ function simplifyContents(search: Search): void {
 function simplerOnes(decision: Decision): readonly Decision[] {
   switch (decision.kind) {
     case 'crash':
+    case 'destroy':
       return [
         ...(decision.boundary === 0 ? [] : [{ ...decision, boundary: 0 }]),
         ...(decision.unsynced === true ? [{ ...decision, unsynced: false }] : []),

@@ -82,6 +82,11 @@ export const VERBS: Table = {
     unsynced: { called: 'unsynced', notation: SWITCH, default: false },
     downUs: DOWN,
   },
+  destroy: {
+    node: ON,
+    boundary: { called: 'boundary', notation: COUNT, default: 0 },
+    unsynced: { called: 'unsynced', notation: SWITCH, default: false },
+  },
   pause: { node: ON, forUs: FOR, suspend: { called: 'suspend', notation: SWITCH, default: false } },
   clock: {
     node: ON,

@@ -33,6 +33,7 @@ export class History {
     const told = this;
     this.world = {
       options: quiet({ nodes, liars, nonceWindow: 64 }),
+      crypto: cheapCrypto(),
       seed: 1,
       schema: SCHEMA,
       sustainedMs: 0,

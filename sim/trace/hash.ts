@@ -227,6 +227,10 @@ function foldEffect(hash: RunningHash, effect: Effect): void {
     case 'mark':
       hash.text(effect.name);
       return;
+    case 'release':
+      hash.number(effect.request);
+      hash.text(effect.outcome);
+      return;
     case 'wake':
       hash.number(effect.monoMs);
       return;

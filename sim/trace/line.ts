@@ -226,6 +226,8 @@ function effectText(effect: Effect): string {
       return `members ${effect.members.map(({ node }) => node).join(' ')}`;
     case 'mark':
       return `mark ${effect.name}`;
+    case 'release':
+      return `release ${effect.request} ${effect.outcome}`;
     case 'wake':
       return `wake ${effect.monoMs}`;
     case 'log':

@@ -6,6 +6,7 @@
 import type { Policy } from '../../core/contract/policy.ts';
 import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
 import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
+import { DURABILITIES, type Durability } from '../../core/gossip/contract.ts';
 import { issuerOf } from '../../core/gossip/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
@@ -23,6 +24,7 @@ import type { Build, Machine } from './machine.ts';
 import { peersOf } from './peer-urls.ts';
 import { profilesOf } from './profiles.ts';
 import { withRules } from './rules.ts';
+import type { NodeView } from './world.ts';
 
 export const BASE_URL = 'https://ca.sim';
 /** An EAB key that any number of accounts may use; the others are single-use. */
@@ -101,6 +103,11 @@ export function withLog(policy: Policy, index: number, options: Options, keepsIt
   return keepsIt && log !== undefined ? { ...rest, log } : rest;
 }
 
+/** Earlier releases wait only for their own disk. */
+export function durabilityOf({ release }: NodeView, { durability }: Options): Durability {
+  return release === undefined ? DURABILITIES[durability]! : 'local';
+}
+
 /** The build without defects. */
 export function soundBuild(crypto: SimCrypto): Build {
   return {
@@ -121,6 +128,7 @@ export function createNode(machine: Machine, env: Environment, crypto: SimCrypto
   const tombstoneTtlMs = options.tombstoneTtlSecs * 1000;
   const times = { ownershipTtlMs, clockToleranceMs, tombstoneTtlMs };
   const older = machine.release && { protocol: 0 };
+  const durability = durabilityOf(machine, options);
   const nodeOptions = {
     node: machine.id,
     replica: replicaAtStart(machine, env),
@@ -133,6 +141,7 @@ export function createNode(machine: Machine, env: Environment, crypto: SimCrypto
         fanOut,
         page,
         digestKey,
+        durability,
         ...times,
         ...older,
       },

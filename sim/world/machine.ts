@@ -67,6 +67,10 @@ export class Machine implements NodeView, Platform {
   mayRun = true;
   /** Another machine has been started with a copy of its disk. */
   wasCloned = false;
+  /** It is lost permanently, with its disk. */
+  isDestroyed = false;
+  /** Runs when the process dies next. */
+  onDeath: (() => void) | undefined;
   readonly #env: Environment & { readonly build: Build };
   #running: Process | undefined;
   #armed: ArmedCrash | undefined;
@@ -217,6 +221,7 @@ export class Machine implements NodeView, Platform {
     this.#env.observe({ ...how, atUs: this.#env.queue.nowUs, node: this.index, lost });
     this.#end();
     this.#env.died(this.index, downUs);
+    this.onDeath?.();
   }
 
   #end(): void {

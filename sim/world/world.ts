@@ -53,6 +53,7 @@ export interface WorldView {
   readonly cluster: readonly NodeView[];
   /** The hash function for the nodes' state digests. */
   readonly hash: KeyedHash;
+  readonly crypto: SimCrypto;
   /** The latest matching observations, oldest first. Only a few thousand are kept. */
   recent(isWanted: (observation: Observation) => boolean, limit: number): readonly Observation[];
 }
@@ -66,7 +67,6 @@ export interface OpenRequest {
 
 export interface World extends WorldView {
   readonly draws: Draws;
-  readonly crypto: SimCrypto;
   readonly baseUrl: string;
   /** The id of a machine that runs with its own disk. */
   nodeName(index: number): string;

@@ -5,6 +5,7 @@
 // Never here: defaults, parsing, anything but plain values.
 
 import type { ChallengeType } from '../../../core/contract/validation.ts';
+import type { Durability } from '../../../core/gossip/contract.ts';
 import type { LogLevel } from '../../../core/lib/log.ts';
 import type { LogFormat } from '../../log.ts';
 
@@ -155,6 +156,7 @@ export interface GossipConfig {
   readonly tombstoneTtlSecs: number;
   readonly ownershipTtlSecs: number;
   readonly fanOut: number;
+  readonly durability: Durability;
   readonly clockSkewToleranceSecs: number;
   readonly gossipEnvelopeMaxAgeSecs: number | undefined;
 }

@@ -2,6 +2,7 @@
 // the configuration's type. The large sections are in the schema-*.ts files next to this one.
 // Invariant: typed by the interfaces of config.ts, so no setting can be missing.
 
+import { DURABILITIES } from '../../../core/gossip/contract.ts';
 import type { Config, DatabaseConfig, GossipConfig } from './config.ts';
 import { ATTESTATION } from './schema-attestation.ts';
 import { EMAIL_CHALLENGE } from './schema-email.ts';
@@ -122,6 +123,18 @@ const GOSSIP: Keys<GossipConfig> = {
     default: 0,
     doc: 'Number of peers to contact per round, in shuffled rotation. 0 means all peers.',
     breaks: 'In large clusters, a small number saves traffic but spreads changes more slowly.',
+  },
+  durability: {
+    type: 'choice',
+    values: DURABILITIES,
+    default: 'replicated',
+    doc:
+      'When certificates, revocations, account changes and operator actions are acknowledged. ' +
+      '"replicated" waits up to a second for a peer to store the change, and then answers ' +
+      'anyway. "strict" returns 503 instead. "local" waits only for the local disk.',
+    breaks:
+      'With "strict", a node that reaches no peer cannot issue. With "local", a destroyed ' +
+      'machine takes its last changes with it.',
   },
   clock_skew_tolerance_secs: {
     type: 'integer',

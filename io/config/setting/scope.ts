@@ -37,7 +37,7 @@ const SCOPES: Table = {
   tls: { perNode: 'enabled cert_file key_file protocols' },
   'tls.client_auth': { shared: 'required', perNode: 'ca_files' },
   gossip: {
-    shared: 'tombstone_ttl_secs ownership_ttl_secs',
+    shared: 'tombstone_ttl_secs ownership_ttl_secs durability',
     perNode: `peers discovery listen_addr advertise_url interval_secs fan_out
       clock_skew_tolerance_secs gossip_envelope_max_age_secs`,
   },

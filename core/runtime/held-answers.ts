@@ -1,0 +1,32 @@
+// The answers that wait for a peer's disk, and the errors that replace them in strict mode.
+// Never here: when a wait ends (core/gossip/acknowledgements.ts).
+
+import type { Release } from '../gossip/contract.ts';
+import type { Context } from './context.ts';
+import type { Answer, App } from './contract.ts';
+import type { Module } from './module.ts';
+import { NOT_REPLICATED } from './result.ts';
+
+export class HeldAnswers<A extends App> {
+  readonly #module: Module<A> | undefined;
+  /** By request, the input of each answer. A command has none. */
+  readonly #inputs = new Map<number, A['input'] | undefined>();
+
+  constructor(modules: readonly Module<A>[]) {
+    this.#module = modules.find(({ unreplicated }) => unreplicated);
+  }
+
+  hold(answer: Answer<A>, input: A['input'] | undefined): Answer<A> {
+    this.#inputs.set(answer.request, input);
+    return { ...answer, isHeld: true };
+  }
+
+  /** Returns the error to send in place of the answer, if it was rejected. */
+  release(node: Context<A>, { request, outcome }: Release): readonly Answer<A>[] {
+    const input = this.#inputs.get(request);
+    this.#inputs.delete(request);
+    if (outcome !== 'rejected') return [];
+    if (input === undefined) return [{ kind: 'result', request, result: NOT_REPLICATED }];
+    return [{ kind: 'respond', request, response: this.#module!.unreplicated!(node, input) }];
+  }
+}

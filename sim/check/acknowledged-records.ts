@@ -1,0 +1,71 @@
+// The records that a response acknowledges, judged from the request and the response alone, as a
+// client would. This does not use the core's own list of answers that wait.
+
+import type { WebResponse } from '../../core/contract/effect.ts';
+import type { WebRequest } from '../../core/contract/input.ts';
+import type { RecordKey } from '../../core/crdt/record.ts';
+import { fromBase64Url } from '../../core/lib/bytes.ts';
+import type { Command } from '../../core/modules.ts';
+import { bodyOf, factsOf, headerOf, idOf, problemOf } from '../actor/exchange-facts.ts';
+import type { SimCrypto } from '../lib/crypto.ts';
+
+export function acknowledgedByResponse(
+  web: WebRequest,
+  response: WebResponse,
+  { primitives }: SimCrypto,
+): readonly RecordKey[] {
+  const { ids, payload, account } = factsOf(web);
+  const problem = problemOf(response);
+  if (problem === 'unauthorized' && response.status === 401) return keysOf('account', account);
+  if (problem !== undefined && problem !== 'alreadyRevoked') return [];
+  const body = bodyOf(response);
+  switch (response.route) {
+    case 'new-account':
+    case 'account':
+    case 'key-change':
+      return keysOf('account', idOf(headerOf(response, 'Location')));
+    case 'order':
+    case 'finalize':
+      if (body['status'] !== 'valid' && body['status'] !== 'canceled') return [];
+      return [...keysOf('order', ids[0]), ...keysOf('certificate', idOf(body['certificate']))];
+    case 'cert':
+    case 'cert-full':
+      return keysOf('certificate', ids[0]);
+    case 'revoke-cert': {
+      const der = fromBase64Url(String(payload?.['certificate']));
+      const reading = der && primitives.readCertificate(der);
+      return reading?.ok ? keysOf('certificate', reading.value.serial) : [];
+    }
+    default:
+      return [];
+  }
+}
+
+export function acknowledgedByResult(
+  command: Command,
+  response: WebResponse,
+): readonly RecordKey[] {
+  if (response.status !== 200) return [];
+  switch (command.kind) {
+    case 'revoke':
+      return keysOf('certificate', command.serial);
+    case 'deactivate':
+      return keysOf('account', command.account);
+    case 'create-eab':
+    case 'revoke-eab':
+      return keysOf('eab', command.kid);
+    case 'create-operator':
+    case 'change-operator':
+    case 'disable-operator':
+    case 'delete-operator':
+      return keysOf('operator', command.operator);
+    case 'remove':
+      return keysOf('node', command.node);
+    default:
+      return [];
+  }
+}
+
+function keysOf(kind: string, id: string | undefined): readonly RecordKey[] {
+  return id ? [{ kind, id }] : [];
+}

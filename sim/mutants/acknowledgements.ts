@@ -1,0 +1,60 @@
+// Mutants that acknowledge a write before a second disk has it. The rules in mutant.ts apply.
+
+import { Acknowledgements } from '../../core/gossip/acknowledgements.ts';
+import { Transaction } from '../../core/runtime/transaction.ts';
+import { AS_IT_IS, type Mutant, onEffect, onStep, patch } from './mutant.ts';
+
+const CAUGHT = { catchers: ['two-disks'], seeds: 2 } as const;
+
+export const ACKNOWLEDGEMENTS: readonly Mutant[] = [
+  {
+    name: 'an answer waits only for the local disk',
+    what: 'no answer is held, so a destroyed machine takes acknowledged writes with it',
+    ...CAUGHT,
+    options: { nodes: 3, destroy: 1 },
+    build: AS_IT_IS,
+    patches: [patch(Acknowledgements, 'mustWait', () => () => false)],
+  },
+  {
+    name: 'a kv write waits only for the local disk',
+    what: 'a command is not held, whatever its module declares',
+    workload: 'kv',
+    ...CAUGHT,
+    build: AS_IT_IS,
+    patches: [patch(Transaction, 'acknowledgeReads', () => () => {})],
+  },
+  {
+    name: 'an answer that only shows a write does not wait',
+    what: 'only the writes of the request itself count, so a valid order is shown at once',
+    ...CAUGHT,
+    build: AS_IT_IS,
+    patches: [
+      patch(Transaction, 'acknowledge', (real) => {
+        return function (this: Transaction) {
+          real.call(this);
+        };
+      }),
+    ],
+  },
+  {
+    name: 'sending a push counts as its confirmation',
+    what: 'a held answer is released without waiting for the response',
+    ...CAUGHT,
+    build: onStep((step) => (now, input) => {
+      return step(now, input).flatMap((effect) => {
+        if (effect.kind !== 'respond' || !effect.isHeld) return [effect];
+        return [effect, { kind: 'release', request: effect.request, outcome: 'replicated' }];
+      });
+    }),
+  },
+  {
+    name: 'strict durability answers anyway',
+    what: 'an answer that no peer has confirmed is sent in place of the 503',
+    ...CAUGHT,
+    options: { durability: 1, partitionsPerHour: 600, faultSecs: 5 },
+    build: onEffect(() => (effect) => {
+      const isRejected = effect.kind === 'release' && effect.outcome === 'rejected';
+      return [isRejected ? { ...effect, outcome: 'unreplicated' } : effect];
+    }),
+  },
+];
