@@ -169,7 +169,7 @@ test('tombstones are purged when they are old by all clocks, but never those of 
     const record: Record = { kind, id: 'gone', fields, dot: { origin, seq: 1 } };
     b.database.set(`${kind}/gone`, record);
   }
-  for (let hour = 0; hour < 7; hour++) {
+  for (let hour = 0; hour < 9; hour++) {
     for (const rig of cluster.rigs.values()) rig.advance(HOUR_MS);
     cluster.run(2);
   }

@@ -48,7 +48,8 @@ export const planAbsences: Planner = (draws, options) => {
     // It begins during activity, so that the node misses deletions of records that it knows.
     const firstBurstSecs = Math.floor(options.activeSecs / BURSTS);
     const atUs = draw.below((firstBurstSecs || Math.ceil(safetySecs * 0.7)) * SECOND);
-    if (draw.chance(300_000)) return { kind: 'crash', atUs, node, boundary: 0, downUs: forUs };
+    if (draw.chance(300_000))
+      return { kind: 'crash', atUs, node, boundary: 0, unsynced: false, downUs: forUs };
     const others = Array.from({ length: nodes }, (_, index) => index).filter((n) => n !== node);
     return { kind: 'partition', atUs, forUs, from: [node], to: others, bothWays: true };
   });
