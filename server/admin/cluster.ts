@@ -9,6 +9,7 @@ import type { GossipConfig } from '../../io/config/index.ts';
 import { readDescriptor } from '../../io/identity/descriptor.ts';
 import { NODE_ID } from '../../io/identity/node-id.ts';
 import type { OperatorSide } from '../node/engine.ts';
+import { OWN_URL } from '../peer/contact-errors.ts';
 import { type Route, route } from './route.ts';
 import { CLUSTER_STATUS, MEMBERSHIP, NODE_IDENTITY } from './schemas/cluster.ts';
 import { Mistake } from './shape.ts';
@@ -139,7 +140,9 @@ function withReasons(
     return { ...member, clockSkewSecs: skewSecs.get(member.node) ?? null, syncOverdue };
   });
   const away = status.members.filter(({ reachable }) => reachable !== true);
-  const urls = [status.url, ...status.strangers, ...away.map(({ url }) => url)];
+  // Any other error at our own URL is about a member there, such as this node's former self.
+  const own = reasons.get(status.url) === OWN_URL ? [status.url] : [];
+  const urls = [...own, ...status.strangers, ...away.map(({ url }) => url)];
   const known = urls.flatMap((url) => (reasons.has(url) ? [[url, reasons.get(url)]] : []));
   const readiness = fault === undefined ? {} : { ready: false, reason: fault };
   return { ...status, ...readiness, members, reasons: Object.fromEntries(known) };
