@@ -3,10 +3,13 @@
 import { resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { joinedConfig, LOG_KEY_HERE, type Told } from './joined.ts';
+import { exampleConfig } from './example.ts';
+import { joinedConfig, LOG_KEY_HERE, rootPlaces, type Told } from './joined.ts';
 import { logKeyFile } from './log-settings.ts';
 import { readConfig } from './read.ts';
 import type { Config } from './setting/config.ts';
+import { SHARED_SETTINGS } from './setting/scope.ts';
+import { fieldName } from './setting/setting.ts';
 import { sharedSettings } from './shared.ts';
 
 const WAY = { url: 'http://10.0.0.5:8081', ownAddress: '10.0.0.7' };
@@ -120,6 +123,37 @@ trust_anchor_id = "32473.3"
   assert.equal([enabled, trustAnchorId, checkpointIntervalSecs], [true, '32473.1', 60]);
   assert.equal([logKeyFile(config), cosigners], [resolve(LOG_KEY_HERE), []]);
   assert.not.match(text, '/srv');
+});
+
+/** A copy of a configuration in which a setting has the value `marker`, valid or not. */
+function marked(value: unknown, [key, ...rest]: readonly string[]): unknown {
+  if (key === undefined) return Array.isArray(value) ? ['marker'] : 'marker';
+  if (value instanceof Map)
+    return new Map([...value].map(([id, each]) => [id, marked(each, rest)]));
+  if (Array.isArray(value)) return value.map((each) => marked(each, rest));
+  const fields = value as Record<string, unknown>;
+  return { ...fields, [fieldName(key)]: marked(fields[fieldName(key)], rest) };
+}
+
+test('every shared setting arrives, as a value or as a file to copy', () => {
+  const everything = exampleConfig().replace(/^#(?! )/gm, '');
+  const config = configOf(everything.replace(/^("client-1" = ).*$/m, `$1"${SECRET}"`));
+  const lost = SHARED_SETTINGS.filter((name) => {
+    const shared = sharedSettings(marked(config, name.split('.')) as Config);
+    const text = joinedConfig({ ...shared, urls: [WAY.url] }, WAY);
+    const files = rootPlaces(shared).flatMap(([, places]) => places);
+    const file = files.find(({ there }) => there === resolve('marker'));
+    return !text.includes(`"${file?.here ?? 'marker'}"`);
+  });
+  assert.equal(lost, []);
+});
+
+test('attestation roots get paths of this host', () => {
+  const { config } = joined(
+    '[gossip]\n[attestation]\ndevices = ["C02"]\ntpm_roots = ["/a/root.pem", "/b/root.pem"]',
+  );
+  const tpmRoots = ['data/attestation/tpm-1.pem', 'data/attestation/tpm-2.pem'];
+  assert.equal(config.attestation, { devices: ['C02'], appleRoots: [], stepRoots: [], tpmRoots });
 });
 
 test.run();

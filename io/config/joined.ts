@@ -3,6 +3,7 @@
 // Invariant: the other node cannot choose paths on this machine, except those of external secrets.
 
 import { stringify } from 'smol-toml';
+import { ATTESTATION_FORMATS } from '../../core/contract/attestation.ts';
 import type { JsonObject } from '../../core/lib/json.ts';
 import { isLoopback, isWildcard, listenText, parseListenAddress } from './setting/address.ts';
 import type { CaPlaces, SharedSettings } from './shared.ts';
@@ -18,6 +19,12 @@ export interface Way {
   readonly url: string;
   /** This machine's local address on that connection. */
   readonly ownAddress: string;
+}
+
+/** The paths of a file on this machine and on the queried node. */
+export interface Place {
+  readonly here: string;
+  readonly there: string;
 }
 
 const CA_FOLDER = 'data/ca';
@@ -43,7 +50,21 @@ export function placesHere({ id, isDefault }: Pick<CaPlaces, 'id' | 'isDefault'>
   return { key: `${folder}/key.pem`, cert: `${folder}/cert.pem`, root: `${folder}/root.pem` };
 }
 
-export function joinedConfig({ settings, cas, urls }: Told, way: Way): string {
+/** The files of each `[attestation]` setting that lists any roots. */
+export function rootPlaces({
+  attestationRoots = {},
+}: SharedSettings): readonly (readonly [setting: string, places: readonly Place[]])[] {
+  return ATTESTATION_FORMATS.flatMap((format) => {
+    const places = (attestationRoots[format] ?? []).map((there, index) => {
+      return { here: `data/attestation/${format}-${index + 1}.pem`, there };
+    });
+    return places.length === 0 ? [] : [[`${format}_roots`, places] as const];
+  });
+}
+
+export function joinedConfig(shared: Told, way: Way): string {
+  const { settings, cas, urls } = shared;
+  const roots = rootPlaces(shared).map(([key, places]) => [key, places.map(({ here }) => here)]);
   const [self, ...others] = urls;
   const peers = [...new Set([way.url, ...others])];
   const { listen_addr, ca_listen_addr, ca, gossip, mtc, ...rest } = settings;
@@ -54,6 +75,9 @@ export function joinedConfig({ settings, cas, urls }: Told, way: Way): string {
     ...Object.fromEntries(listeners),
     ...rest,
     ...(mtc !== undefined && { mtc: { ...(mtc as JsonObject), ...OF_A_HOST } }),
+    ...(roots.length > 0 && {
+      attestation: { ...(rest['attestation'] as JsonObject), ...Object.fromEntries(roots) },
+    }),
     gossip: { peers, listen_addr: peerListener(way, self), ...(gossip as JsonObject | undefined) },
     ca: casHere(ca, cas),
   };

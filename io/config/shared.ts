@@ -6,12 +6,14 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { ATTESTATION_FORMATS } from '../../core/contract/attestation.ts';
 import type { Json, JsonObject } from '../../core/lib/json.ts';
 import { logKeyFile } from './log-settings.ts';
 import { readConfig } from './read.ts';
 import type { Config, ExternalSecret } from './setting/config.ts';
 import type { FormatName } from './setting/format.ts';
 import { SCHEMA } from './setting/schema.ts';
+import { SHARED_SETTINGS } from './setting/scope.ts';
 import { fieldName, isSection, type Leaf, type SettingTable } from './setting/setting.ts';
 
 /** The paths of one CA's files on the responding host. */
@@ -29,14 +31,14 @@ export type SharedSettings = {
   readonly cas: readonly CaPlaces[];
   /** The path of the issuance log's key. Absent if there is none, and from legacy peers. */
   readonly logKey?: string;
+  /** The paths of the attestation roots, by format. Absent from legacy peers. */
+  readonly attestationRoots?: { readonly [format: string]: readonly string[] };
   /** Whether its listener uses an operator-supplied TLS certificate. */
   readonly hasOwnTls: boolean;
 };
 
-const SHARED: readonly string[] = [
-  ...['base_url', 'former_base_urls', 'ca', 'server', 'tls', 'gossip'],
-  ...['mtc', 'profiles', 'policy', 'email_challenge', 'notices'],
-];
+/** The top-level keys and sections that have a shared setting. */
+const SHARED: readonly string[] = SHARED_SETTINGS.map((name) => name.split('.', 1)[0]!);
 /** Settings with these formats are host-specific, except for the client listeners. */
 const OF_A_HOST: ReadonlySet<FormatName> = new Set(['path', 'peer-url', 'listen-address']);
 
@@ -62,7 +64,14 @@ export function sharedSettings(config: Config): SharedSettings {
     return { id, isDefault, key: resolve(keyFile), cert: resolve(certFile), root };
   });
   const hasOwnTls = config.tls.certFile !== undefined;
-  return { settings, cas, hasOwnTls, ...(config.mtc.enabled && { logKey: logKeyFile(config) }) };
+  const attestationRoots = Object.fromEntries(
+    ATTESTATION_FORMATS.map((format) => [
+      format,
+      config.attestation[`${format}Roots`].map((file) => resolve(file)),
+    ]),
+  );
+  const logKey = config.mtc.enabled && { logKey: logKeyFile(config) };
+  return { settings, cas, hasOwnTls, attestationRoots, ...logKey };
 }
 
 function section(keys: SettingTable, fields: Fields, usual: Fields): JsonObject {

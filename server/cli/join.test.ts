@@ -5,12 +5,17 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freeStablePort } from '../../bench/rig/ports.ts';
-import { loadConfig } from '../../io/config/index.ts';
+import { answerJoinRequest } from '../../io/channel/join-config.ts';
+import { loadConfig, readConfig } from '../../io/config/index.ts';
+import { sharedSettings } from '../../io/config/shared.ts';
+import { CLUSTER_SECRET_LABEL } from '../../io/identity/cluster-key.ts';
 import { BASE_URL, Member } from '../testing/member.ts';
 import { type CommandRun, runCommand } from './testing/command.ts';
+import { configAt, put } from './testing/node-directory.ts';
 
 const test = suite<{ directory: string; before: string; member: Member }>('cluster join');
 /** Where the others are; this process calls from 127.0.0.1. */
@@ -78,6 +83,27 @@ test('a file that only the node knows of is named with its place there', async (
   const { code, err } = await joinFrom(member.url);
   assert.is(code, 1);
   assert.match(err, `  scp ${ELSEWHERE}:${directory}/ca/root.pem data/ca/\n`);
+});
+
+test('attestation roots are copied to the paths that the new config file has', async ({
+  member,
+  directory,
+}) => {
+  copyCa(directory);
+  const config = readConfig('[attestation]\ntpm_roots = ["/etc/vendor.crt"]', 'test');
+  assert.ok(config.ok);
+  const told = { ...sharedSettings(config.config), urls: [] };
+  const secret = member.authority.deriveSecret(CLUSTER_SECRET_LABEL);
+  const answer: RequestListener = async (request, response) => {
+    response.end(answerJoinRequest(secret, await buffer(request), told));
+  };
+  await withServer(answer, async (url) => {
+    const here = 'data/attestation/tpm-1.pem';
+    assert.match((await joinFrom(url)).err, `  scp ${ELSEWHERE}:/etc/vendor.crt ${here}\n`);
+    put({ [here]: readFileSync('data/ca/root.pem', 'utf8') });
+    assert.is((await joinFrom(url)).code, 0);
+    assert.equal(configAt().attestation.tpmRoots, [here]);
+  });
 });
 
 test('a node that only its own host reaches is named with what has to be changed there', async ({

@@ -5,12 +5,14 @@
 
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { readConfig, renderErrors } from '../../io/config/index.ts';
 import {
   joinedConfig,
   LOG_KEY_HERE,
+  type Place,
   placesHere,
+  rootPlaces,
   type Told,
   UNKNOWN,
 } from '../../io/config/joined.ts';
@@ -31,12 +33,6 @@ const USUAL_FOLDER = '/var/lib/akamu';
 /** Host names that neither ssh nor a shell can misinterpret. */
 const HOST = /^(?:[a-z0-9_][a-z0-9._-]*|\[[0-9a-f:.]+\])$/;
 const DEFAULT_CA = placesHere({ id: '', isDefault: true });
-
-/** The paths of a CA file on this machine and on the queried node. */
-interface Place {
-  readonly here: string;
-  readonly there: string;
-}
 
 export async function joinCluster(
   url: string,
@@ -100,7 +96,8 @@ function clusterSecret(url: string): Uint8Array {
   return lacking(url, places, `Adjust the paths if that node does not run in ${USUAL_FOLDER}.`);
 }
 
-function requireFiles(url: string, { cas, logKey }: Told): void {
+function requireFiles(url: string, told: Told): void {
+  const { cas, logKey } = told;
   const places = cas.flatMap((ca) => {
     const here = placesHere(ca);
     return (['key', 'cert', 'root'] as const).flatMap((name) => {
@@ -109,6 +106,7 @@ function requireFiles(url: string, { cas, logKey }: Told): void {
     });
   });
   if (logKey !== undefined) places.push({ here: LOG_KEY_HERE, there: logKey });
+  places.push(...rootPlaces(told).flatMap(([, files]) => files));
   if (places.some(({ here }) => !existsSync(here))) lacking(url, places);
 }
 
@@ -116,9 +114,12 @@ function lacking(url: string, places: readonly Place[], ...note: readonly string
   const missing = places.filter(({ here }) => !existsSync(here));
   const { hostname: host } = new URL(url);
   const folders = [...new Set(missing.map(({ here }) => dirname(here)))];
-  const copies = folders.map((folder) => {
+  const copies = folders.flatMap((folder) => {
     const files = missing.filter(({ here }) => dirname(here) === folder);
-    return `  scp ${files.map(({ there }) => shellWord(`${host}:${there}`)).join(' ')} ${folder}/`;
+    const source = ({ there }: Place): string => shellWord(`${host}:${there}`);
+    const keepNames = files.every(({ here, there }) => basename(here) === basename(there));
+    if (keepNames) return [`  scp ${files.map(source).join(' ')} ${folder}/`];
+    return files.map((file) => `  scp ${source(file)} ${file.here}`);
   });
   const lines = [
     `missing on this host: ${missing.map(({ here }) => here).join(', ')}`,
