@@ -15,9 +15,12 @@ export class PeerClocks {
   readonly cutoff: ClockCutoff = new ClockCutoff();
   /** A peer's wall clock minus our monotonic clock. It stays valid when our wall clock is set. */
   readonly #offsetsMs = new Map<string, number>();
+  /** The peer that was last heard, by advertised URL. */
+  readonly #peersAt = new Map<string, string>();
 
-  /** A sync message has just arrived with the peer's time. */
-  observe(peer: string, theirMs: number, now: Now): void {
+  /** A sync message has just arrived with the peer's time. `url`: the one that it advertises. */
+  observe(peer: string, theirMs: number, now: Now, url?: string): void {
+    if (url !== undefined) this.#takeUrl(peer, url);
     this.#offsetsMs.set(peer, theirMs - now.monoMs);
     this.cutoff.observe(peer, theirMs, now);
   }
@@ -25,6 +28,7 @@ export class PeerClocks {
   /** Drops the clocks of all other nodes. */
   keep(members: ReadonlySet<string>): void {
     for (const peer of this.#offsetsMs.keys()) if (!members.has(peer)) this.#offsetsMs.delete(peer);
+    for (const [url, peer] of this.#peersAt) if (!members.has(peer)) this.#peersAt.delete(url);
     this.cutoff.keep(members);
   }
 
@@ -36,6 +40,16 @@ export class PeerClocks {
   /** The reason to reject clients, if there is one. */
   fault(now: Now): string | undefined {
     return this.cutoff.fault ?? this.#outlier(now);
+  }
+
+  /** Each URL has one vote, or a rebuilt node and its former self would outvote this node. */
+  #takeUrl(peer: string, url: string): void {
+    const former = this.#peersAt.get(url) ?? peer;
+    if (former !== peer) {
+      this.#offsetsMs.delete(former);
+      this.keep(new Set(this.#offsetsMs.keys()));
+    }
+    this.#peersAt.set(url, peer);
   }
 
   /** All peers agree on a time that is far from ours, even if we can still sync with them. */

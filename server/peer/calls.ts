@@ -227,7 +227,7 @@ export class Calls implements PeerPort {
     }
     for (const { node } of members) this.#channel.heardBoot(node, this.#met.get(node));
     const ids = new Set(members.map(({ node }) => node));
-    this.#skew.keep(ids);
+    this.#skew.keep(members);
     this.#absences.keep(ids);
     this.#met.clear();
     for (const node of removed) this.#fastTimes.delete(node);
@@ -248,7 +248,7 @@ export class Calls implements PeerPort {
     });
   }
 
-  /** A call that a client waits on. It is retried only if the peer certainly did not accept it. */
+  /** A call that a client waits on. It is retried only if the peer says that it lacks the key. */
   async #hurry(peer: string, url: string, call: FastCall): Promise<Content> {
     const endMs = performance.now() + HURRIED_MS;
     try {
@@ -304,7 +304,8 @@ export class Calls implements PeerPort {
     for (let isSecond = false; ; isSecond = true) {
       const sent = await this.#sealed(url, seal);
       const answer = await this.#post(path, url, sent.body, timeoutMs);
-      if (path === 'sync') {
+      const isOtherNode = (senderOf(answer) ?? peer) !== peer;
+      if (path === 'sync' && !isOtherNode) {
         this.#skew.observe(peer, url, answer.headers.date);
         this.#skew.cutoff.blamed(peer, CLOCK_JUMP_HEADER.toLowerCase() in answer.headers);
       }
@@ -328,7 +329,7 @@ export class Calls implements PeerPort {
         this.#notices.say('warn', ANSWER_REFUSED, url, { reason: wordsOf(answer) });
       }
       // A different node at the peer's URL cannot open messages sealed to that peer.
-      if ((senderOf(answer) ?? peer) !== peer) throw new Error(OTHER_NODE);
+      if (isOtherNode) throw new Error(OTHER_NODE);
       const unfit = UNFIT.find((name) => REFUSALS[name].status === answer.status);
       if (unfit !== undefined) throw new ChannelRefusal(unfit, wordsOf(answer));
       throw new Answered(answer);

@@ -79,4 +79,18 @@ test('where the others disagree among themselves, or are one, nobody is accused'
   }
 });
 
+test('a rebuilt node and its former self have one vote between them', () => {
+  const faultWith = (url: string): string | undefined => {
+    const skew = among([], () => NOW_MS);
+    skew.keep([
+      { node: 'former', url: 'http://n:1' },
+      { node: 'new', url },
+    ]);
+    for (const node of ['former', 'new']) skew.requested(node, NOW_MS + 3_600_000, false);
+    return skew.fault;
+  };
+  assert.match(faultWith('http://other:1')!, "this node's clock is wrong");
+  assert.is(faultWith('http://n:1'), undefined);
+});
+
 test.run();

@@ -16,6 +16,8 @@ export class ClockSkew {
   readonly #notices: Notices;
   readonly #now: () => Now;
   readonly #clocks = new PeerClocks();
+  /** The advertised URLs, by node ID. */
+  #urls: ReadonlyMap<string, string> = new Map();
 
   constructor(metrics: Metrics, notices: Notices, now: () => Now = hostNow) {
     this.#metrics = metrics;
@@ -35,8 +37,9 @@ export class ClockSkew {
     return this.#clocks.cutoff;
   }
 
-  keep(members: ReadonlySet<string>): void {
-    this.#clocks.keep(members);
+  keep(members: readonly { readonly node: string; readonly url: string }[]): void {
+    this.#urls = new Map(members.map(({ node, url }) => [node, url]));
+    this.#clocks.keep(new Set(this.#urls.keys()));
   }
 
   /** A peer has just responded with this Date header (RFC 9110 §6.6.1). */
@@ -57,7 +60,7 @@ export class ClockSkew {
   }
 
   #measure(peer: string, theirMs: number): number {
-    this.#clocks.observe(peer, theirMs, this.#now());
+    this.#clocks.observe(peer, theirMs, this.#now(), this.#urls.get(peer));
     const secs = this.secs.get(peer)!;
     this.#metrics.set('akamu_gossip_peer_clock_skew_seconds', secs, { peer });
     return secs;
