@@ -1,5 +1,5 @@
 // This node's view of the cluster: the members from their `node` records, and which node answers at
-// each configured URL.
+// each configured URL (contacts.ts).
 // Invariant: all of it is derived from the records, the configuration and the handshakes since the
 // start, and a removed node never comes back.
 // Never here: writing records (handshake.ts), or verifying keys.
@@ -9,6 +9,7 @@ import { assert } from '../lib/assert.ts';
 import { toHex } from '../lib/bytes.ts';
 import { LIMITS } from '../lib/limits.ts';
 import { Announcements } from './announcements.ts';
+import { Contacts } from './contacts.ts';
 import type { GossipEffect } from './contract.ts';
 import {
   descriptorIn,
@@ -21,7 +22,7 @@ import { Discovery } from './discovery.ts';
 import { PROTOCOL } from './protocol.ts';
 import { RemovalNotices } from './removal-notices.ts';
 import { replacedBy } from './replacement.ts';
-import { Rounds } from './rounds.ts';
+import type { Rounds } from './rounds.ts';
 import { Succession } from './succession.ts';
 
 export interface MembershipOptions {
@@ -37,23 +38,11 @@ export interface MembershipOptions {
   readonly isGenuine?: (descriptor: NodeDescriptor) => boolean;
 }
 
-/** What is known about a configured URL. */
-interface Contact {
-  /** The node that sent a handshake for this URL, which may be this node itself. */
-  readonly node: string | undefined;
-  /** The node that was there before the URL stopped answering. */
-  readonly formerly?: string | undefined;
-  /** Consecutive failed handshakes. */
-  readonly failures: number;
-}
-
 /** A former member, and the node that now runs at its URL. */
 export interface Replaced {
   readonly descriptor: NodeDescriptor;
   readonly successor: string;
 }
-
-const UNIDENTIFIED: Contact = { node: undefined, failures: 0 };
 
 /** The part that is safe to use outside the state machine. */
 export type MembershipView = Pick<
@@ -84,7 +73,7 @@ export class Membership {
   readonly removalNotices: RemovalNotices = new RemovalNotices();
   readonly #isGenuine: (descriptor: NodeDescriptor) => boolean;
   readonly #discovery: Discovery | undefined;
-  #contacts: Map<string, Contact>;
+  readonly #contacts: Contacts;
   readonly #members = new Map<string, NodeDescriptor>();
   /** Node IDs by the issuer bytes in their nonces, in hexadecimal. */
   readonly #issuers = new Map<string, string>();
@@ -103,10 +92,10 @@ export class Membership {
   constructor(options: MembershipOptions, seed: number) {
     this.#self = options.self;
     this.#isGenuine = options.isGenuine ?? (() => true);
-    this.#contacts = new Map(options.peers.map((url) => [url, UNIDENTIFIED]));
     const { peers, intervalMs } = options;
     this.#discovery = options.discovery ? new Discovery(peers) : undefined;
-    this.handshakes = new Rounds({ peers, intervalMs, fanOut: 0 }, seed);
+    this.#contacts = new Contacts(peers, intervalMs, seed);
+    this.handshakes = this.#contacts.handshakes;
     this.announcements = new Announcements(
       options.self.node,
       options.protocol ?? PROTOCOL,
@@ -144,7 +133,7 @@ export class Membership {
 
   /** Configured URLs that have no completed handshake. */
   get unidentified(): readonly string[] {
-    return [...this.#contacts].filter(([, { node }]) => node === undefined).map(([url]) => url);
+    return this.#contacts.unidentified;
   }
 
   /** The members, except those whose URL now belongs to another node. */
@@ -154,7 +143,7 @@ export class Membership {
 
   /** The unidentified URLs at which a handshake has failed, and no node was ever found. */
   get unanswered(): readonly string[] {
-    return [...this.#contacts].filter(([, { failures }]) => failures > 0).map(([url]) => url);
+    return this.#contacts.unanswered;
   }
 
   /** The members to gossip with. */
@@ -169,7 +158,7 @@ export class Membership {
 
   /** A member's URL: the configured one that it answers at, or else the one in its descriptor. */
   urlOf(node: string): string {
-    return this.#configuredUrlOf(node) ?? this.#members.get(node)?.url ?? '';
+    return this.#contacts.urlOf(node) ?? this.#members.get(node)?.url ?? '';
   }
 
   /** The node that has displaced this member at its URL, if any (succession.ts). */
@@ -225,13 +214,7 @@ export class Membership {
   met(url: string | null, descriptor: NodeDescriptor, monoMs?: number): void {
     const { node } = descriptor;
     this.heard(node, monoMs, url ?? undefined);
-    const at = url ?? descriptor.url;
-    const contact = this.#contacts.get(at);
-    if (contact === undefined) return;
-    const known = contact.node ?? contact.formerly;
-    const isClaim = url === null && known !== undefined && known !== node;
-    // If a caller claims another node's URL, verify that with a handshake of our own.
-    this.#setContact(at, isClaim ? UNIDENTIFIED : { node, failures: 0 });
+    this.#contacts.met(url ?? descriptor.url, node, url === null);
   }
 
   /** Notes a message from a node. `url`: the message answered our own call there. */
@@ -256,12 +239,9 @@ export class Membership {
 
   /** Notes that a handshake at a configured URL failed or was rejected. */
   missed(url: string, reason: string, monoMs: number): void {
-    this.handshakes.failed(url, monoMs);
-    const contact = this.#contacts.get(url);
+    const failures = this.#contacts.missed(url, monoMs);
     // A peer that answered here before is already known to be unreachable.
-    if (contact === undefined || (contact.node ?? contact.formerly) !== undefined) return;
-    const failures = contact.failures + 1;
-    this.#setContact(url, { ...contact, failures });
+    if (failures === undefined) return;
     const fields = { peer: url, reason: reason.slice(0, LIMITS.nodeUrlLength) };
     // A peer that starts a little later is found before the warning, so that needs attention.
     const isNews = failures === 1 || failures === LIMITS.handshakesBeforeWarning;
@@ -271,15 +251,12 @@ export class Membership {
 
   /** A member does not answer at its configured URL, so check whether another node is there. */
   doubt(node: string): void {
-    for (const [url, contact] of this.#contacts) {
-      if (contact.node !== node) continue;
-      this.#setContact(url, { ...UNIDENTIFIED, formerly: node });
-    }
+    this.#contacts.doubt(node);
   }
 
   /** Replaces the configured URLs. */
   configure(urls: readonly string[]): void {
-    if (this.#discovery === undefined) this.#setUrls(urls);
+    if (this.#discovery === undefined) this.#contacts.configure(urls);
     this.#discovery?.configure(urls);
     this.#discover();
   }
@@ -337,7 +314,7 @@ export class Membership {
     if (descriptor !== undefined && this.#isLoaded) this.notifyRemoved(descriptor, url);
     if (id !== this.self.node) return;
     this.#isRemoved = true;
-    this.#planHandshakes();
+    this.#contacts.stop();
     this.#log('error', 'this node was removed from the cluster and has stopped serving', {
       node: id,
     });
@@ -392,7 +369,7 @@ export class Membership {
   /** The other members that were thought to be at the URL where `found` has answered. */
   #expectedAt(url: string, found: NodeDescriptor): readonly string[] {
     const expected = [...this.#members.values()].filter(({ node, url: advertised }) => {
-      const known = this.#succession.answeredAt(node) ?? this.#configuredUrlOf(node);
+      const known = this.#succession.answeredAt(node) ?? this.#contacts.urlOf(node);
       if (known !== undefined) return known === url;
       // We may list the host under another name than it advertises, unless the member is at a
       // configured URL that has not answered yet.
@@ -402,29 +379,9 @@ export class Membership {
     return expected.map(({ node }) => node).filter((node) => node !== found.node);
   }
 
-  #configuredUrlOf(node: string): string | undefined {
-    for (const [url, contact] of this.#contacts) {
-      if ((contact.node ?? contact.formerly) === node) return url;
-    }
-    return undefined;
-  }
-
   #discover(): void {
-    if (this.#discovery) this.#setUrls(this.#discovery.urls(this.#self, this.#members.values()));
-  }
-
-  #setUrls(urls: readonly string[]): void {
-    this.#contacts = new Map(urls.map((url) => [url, this.#contacts.get(url) ?? UNIDENTIFIED]));
-    this.#planHandshakes();
-  }
-
-  #setContact(url: string, contact: Contact): void {
-    this.#contacts.set(url, contact);
-    this.#planHandshakes();
-  }
-
-  #planHandshakes(): void {
-    this.handshakes.keep(this.#isRemoved ? [] : this.unidentified);
+    if (this.#discovery)
+      this.#contacts.configure(this.#discovery.urls(this.#self, this.#members.values()));
   }
 
   #log(
