@@ -56,7 +56,7 @@ test('a start completes although time passes while the database is read', () => 
   assert.ok(rig.node.ready);
   client.rig = rig;
   assert.is(client.order(['old.example.com']).body['status'], 'ready');
-  for (let day = 0; day < 4; day++) rig.advance(86_400_000);
+  rig.sweepAfter(3 * 86_400_000);
   assert.is(rig.select({ kind: 'order', limit: 9 }).length, 0);
 });
 

@@ -117,7 +117,7 @@ test('expired orders and authorizations are removed, certificates stay', () => {
   const rig = new Rig();
   const client = Client.registered(rig);
   client.certificate(['old.example.com']);
-  for (let day = 0; day < 4; day++) rig.advance(86_400_000);
+  rig.sweepAfter(3 * 86_400_000);
   const kinds = [...rig.database.values()].map(({ kind }) => kind);
   assert.is(kinds.includes('order') || kinds.includes('authorization'), false);
   assert.is(kinds.includes('certificate'), true);

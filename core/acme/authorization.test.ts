@@ -202,7 +202,7 @@ test('RFC 8555 §7.1.6: an authorization expires, pending or valid', () => {
 test('RFC 8555 §7.5: an expired authorization is gone after a while', () => {
   const { client, rig } = registered();
   const target = pendingAuthorization(client);
-  rig.advance(DAY_MS + LIMITS.expiredRetentionMs + LIMITS.sweepIntervalMs + 1);
+  rig.sweepAfter(DAY_MS + LIMITS.expiredRetentionMs + 1);
   refused(client.post(target, undefined), 'malformed', /authorization not found/, 404);
 });
 

@@ -149,7 +149,7 @@ test('the sweep removes what expired long enough ago, and nothing else', () => {
   assert.equal(['order', 'authorization'].map(count), [1, 1], 'the clock could be wrong');
   rig.advance(LIMITS.sweepCautionMs);
   assert.equal(['order', 'authorization'].map(count), [0, 1]);
-  rig.advance(DAY_MS);
+  rig.sweepAfter(DAY_MS);
   assert.equal(['account', 'authorization', 'certificate'].map(count), [1, 0, 1]);
 });
 
@@ -159,7 +159,7 @@ test('the sweep removes many pages', () => {
   for (let i = 0; i < 11; i++) {
     client.order(Array.from({ length: 100 }, (_, j) => `n${i * 100 + j}.example`));
   }
-  rig.advance(3 * DAY_MS);
+  rig.sweepAfter(3 * DAY_MS);
   assert.is(rig.select({ kind: 'authorization', limit: 9_999 }).length, 0);
 });
 

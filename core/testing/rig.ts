@@ -21,6 +21,7 @@ import { emptyReplica, type ReplicaState } from '../crdt/replica.ts';
 import { issuerOf } from '../gossip/descriptor.ts';
 import { fromBase64Url, fromUtf8, toBase64, toBase64Url, toHex, toUtf8 } from '../lib/bytes.ts';
 import type { Reading } from '../lib/json.ts';
+import { LIMITS } from '../lib/limits.ts';
 import { DAY_MS, type Now } from '../lib/time.ts';
 import type { Command, Input } from '../modules.ts';
 import { SCHEMA } from '../modules.ts';
@@ -235,6 +236,12 @@ export class Rig {
   advance(ms: number): void {
     this.now = later(this.now, ms);
     this.submit({ kind: 'tick' });
+  }
+
+  /** Lets time pass, and then as long again as a sweep waits before it trusts the clock. */
+  sweepAfter(ms: number): void {
+    this.advance(ms);
+    this.advance(LIMITS.sweepCautionMs);
   }
 
   /** Delivers what `holds` kept back, oldest first, and keeps nothing back any more. */
