@@ -49,7 +49,9 @@ export const ACCOUNT_STAGES: Stages = {
       }
       // The key was retired by deactivation or a key change, so a user would create a new one.
       startOver(world, client);
-      return flow.mustSucceed ? go('account') : failure(response);
+      if (!flow.mustSucceed) return failure(response);
+      const isUsedUp = response.status === 403 && flow.memory.mustBind && !sharesEabKeys(world);
+      return isUsedUp ? done('no EAB key left') : go('account');
     },
   },
 
@@ -177,6 +179,11 @@ export const ACCOUNT_STAGES: Stages = {
     take: (_, response) => (response.status === 200 ? done('directory') : failure(response)),
   },
 };
+
+/** A release without shared EAB keys accepts the key that all clients fall back on only once. */
+function sharesEabKeys({ cluster }: World): boolean {
+  return cluster.every(({ release }) => release?.settings.includes('sharedEabKeys') ?? true);
+}
 
 /** Adds an EAB key that other clients may also use, sometimes with the wrong secret. */
 function bound(world: World, client: ClientState, ask: Ask): Ask {
