@@ -307,7 +307,9 @@ function prepare(scene: Scene, body: JsonObject): Next {
   flow.memory.above = isBelow ? domain : undefined;
   const place = isBelow ? domain : name;
   flow.memory.published = { type, name: place, token, keyAuthorization };
-  const forgets = flow.with['forgets'] === true && !flow.mustSucceed;
+  // Forgetting is a fault, and ends with the others. Each one costs the CA's whole retry period, so
+  // a backlog of such flows could outlast the liveness phase.
+  const forgets = flow.with['forgets'] === true && scene.world.phase === 'safety';
   const ends = isStaying && !flow.mustSucceed && flow.number % 3 === 0;
   const untilMs = ends ? EPOCH_MS + Math.floor(scene.world.nowUs / MS) + RECORD_MS : undefined;
   if (!forgets) internet.publish(type, place, token, keyAuthorization, untilMs);
