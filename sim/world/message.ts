@@ -80,6 +80,8 @@ export type ContentOf<K extends Content['kind']> = Extract<Content, { kind: K }>
 export interface Message {
   readonly id: number;
   readonly from: Endpoint;
+  /** The sender's node ID when it sent this, since a machine can change its ID. Not for clients. */
+  readonly senderId?: string;
   readonly to: Endpoint;
   readonly content: Content;
 }

@@ -25,6 +25,10 @@ class Bench {
     this.network = new Network(this);
   }
 
+  idOf(node: number): string {
+    return `n${node}`;
+  }
+
   observe(observation: Observation): void {
     this.seen.push(observation);
   }

@@ -25,6 +25,7 @@ export interface NetworkHost {
   readonly draws: Draws;
   readonly options: Options;
   readonly liars: ByzantineNodes;
+  idOf(node: Endpoint): string;
   observe(observation: Observation): void;
   deliver(message: Message): void;
 }
@@ -84,7 +85,9 @@ export class Network {
     const link = this.#link(from, to);
     const key = this.#keyOf(link, content, queue.nowUs);
     const sending = { link, key, due: link.pending.due(content.kind, queue.nowUs) };
-    const message = { id: ++this.#messages, from, to, content: this.#altered(sending, content) };
+    const sender = isClient(from) ? { from } : { from, senderId: this.#host.idOf(from) };
+    const altered = this.#altered(sending, content);
+    const message = { id: ++this.#messages, ...sender, to, content: altered };
     for (const decision of sending.due) {
       if (decision.fate !== 'altered') this.#apply(link, decision);
     }

@@ -87,18 +87,19 @@ export class Peers {
     );
   }
 
-  receive(from: Endpoint, content: PeerContent): void {
+  /** `from` is the node ID that the message was sealed with, and `to` is where replies go. */
+  receive(to: Endpoint, from: string, content: PeerContent): void {
     switch (content.kind) {
       case 'ask':
       case 'redeem':
       case 'poll':
-        this.#serve(from, content);
+        this.#serve(to, from, content);
         return;
       case 'relay':
-        this.#serveRelay(from, content);
+        this.#serveRelay(to, from, content);
         return;
       case 'introduce':
-        this.#serveHandshake(from, content);
+        this.#serveHandshake(to, content);
         return;
       default:
         // A response to an earlier process of this machine is dropped.
@@ -137,7 +138,7 @@ export class Peers {
   }
 
   #outcomeOf(
-    from: Endpoint,
+    from: string,
     content: ContentOf<'page' | 'relayed' | 'introduction' | 'misunderstood' | 'unreachable'>,
   ): CallOutcome | Hello {
     if (content.kind === 'introduction') return content.hello;
@@ -151,10 +152,10 @@ export class Peers {
   }
 
   /** Reports what a response to a sync shows about the clocks, as server/peer/calls.ts does. */
-  #readClock(from: Endpoint, content: PeerContent): void {
+  #readClock(peer: string, content: PeerContent): void {
     if (content.kind !== 'page' && content.kind !== 'unreachable') return;
     if (content.kind === 'page' && content.sealedTo === null) return;
-    const [peer, { cutoff }] = [this.#env.idOf(from), this.clocks];
+    const { cutoff } = this.clocks;
     const theirMs = content.kind === 'page' ? content.issuedMs : content.rejectedAtMs;
     if (theirMs === undefined || !this.#admission.members.has(peer)) {
       cutoff.unreachable(peer);
@@ -176,10 +177,9 @@ export class Peers {
     return isFresh(this.#owner.now().wallMs - issuedMs, { skewToleranceMs });
   }
 
-  #serve(to: Endpoint, content: ContentOf<'ask' | 'redeem' | 'poll'>): void {
+  #serve(to: Endpoint, from: string, content: ContentOf<'ask' | 'redeem' | 'poll'>): void {
     const { exchange, boot } = content;
     const { index, host } = this.#owner;
-    const from = this.#env.idOf(to);
     const isForOther = content.kind === 'poll' && content.peer !== this.#env.idOf(index);
     const isSync =
       content.kind === 'ask' && this.#admission.rejection(from, 'request') === undefined;
@@ -188,7 +188,7 @@ export class Peers {
       this.clocks.observe(from, content.issuedMs, this.#owner.now());
       this.clocks.cutoff.checked(from, 'incoming', !isUntimely);
     }
-    if (isForOther || this.#rejects(to, 'request', content)) {
+    if (isForOther || this.#rejects(from, 'request', content)) {
       const clock = isUntimely && {
         rejectedAtMs: this.#owner.now().wallMs,
         ...this.#clockReport(from),
@@ -202,7 +202,7 @@ export class Peers {
         if (outcome === 'stopped') return;
         if (typeof outcome === 'string') this.#send(to, { kind: 'unreachable', exchange, boot });
         else {
-          const sealedTo = content.kind === 'ask' ? this.#keyOf(this.#env.idOf(to)) : null;
+          const sealedTo = content.kind === 'ask' ? this.#keyOf(from) : null;
           const header = { exchange, boot, issuedMs: this.#owner.now().wallMs, sealedTo };
           this.#send(to, {
             kind: 'page',
@@ -215,7 +215,7 @@ export class Peers {
     }
   }
 
-  #serveRelay(to: Endpoint, content: ContentOf<'relay'>): void {
+  #serveRelay(to: Endpoint, from: string, content: ContentOf<'relay'>): void {
     const { exchange, boot, toBoot, web, isSpent } = content;
     const respond = (answer: ContentOf<'relayed'>['answer'] | undefined): void => {
       if (answer === undefined) return;
@@ -229,12 +229,12 @@ export class Peers {
     };
     const name = `${to} ${boot} ${exchange}`;
     if (this.#relays.has(name)) return;
-    if (toBoot !== this.#owner.boot || this.#rejects(to, 'request', content)) {
+    if (toBoot !== this.#owner.boot || this.#rejects(from, 'request', content)) {
       this.#send(to, { kind: 'unreachable', exchange, boot });
     } else if (!knowsCall(this.#release, 'relay')) respond('not understood');
     else {
       this.#relays.add(name);
-      this.#owner.connections.accept(web, respond, { via: { from: this.#env.idOf(to), isSpent } });
+      this.#owner.connections.accept(web, respond, { via: { from, isSpent } });
     }
   }
 
@@ -247,13 +247,13 @@ export class Peers {
 
   /** Checks a message as the channel does, and records the reason for a rejection. */
   #rejects(
-    from: Endpoint,
+    from: string,
     what: 'request' | 'response',
     content: Extract<PeerContent, { readonly issuedMs: number }>,
   ): boolean {
     const { issuedMs } = content;
     const sealedTo = 'sealedTo' in content ? content.sealedTo : null;
-    let reason: string | undefined = this.#admission.rejection(this.#env.idOf(from), what);
+    let reason: string | undefined = this.#admission.rejection(from, what);
     if (sealedTo !== null && !opens(this.#owner.keys(), sealedTo)) {
       reason ??= 'sealed to a key that is gone';
     }

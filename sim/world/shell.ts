@@ -138,9 +138,9 @@ export class Process {
     else this.#missed.push(action);
   };
 
-  receive({ from, content }: Message): void {
+  receive({ from, senderId, content }: Message): void {
     if (!('call' in content)) {
-      this.#peers.receive(from, overTheWire(content));
+      this.#peers.receive(from, senderId!, overTheWire(content));
       return;
     }
     const { call } = content;
