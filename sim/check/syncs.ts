@@ -5,6 +5,9 @@
 import { isJsonObject } from '../../core/lib/json.ts';
 import type { Observed } from './checker.ts';
 
+/** Marks a response that carries no delta, because one side lacked a base vector. */
+const UNKNOWN_BASE = 'a vector had to be said in full again';
+
 export class Syncs {
   /** The number of steps so far. A question is dated by the step in which it arose. */
   now = 0;
@@ -25,7 +28,10 @@ export class Syncs {
       const { from, page } = input;
       this.#reachable.add(from);
       const isPartial = isJsonObject(page) && page['next'] != null;
-      if (!isPartial) this.#answered.set(from, this.#asked.get(from) ?? 0);
+      const isUnreadable = effects.some((one) => one.kind === 'mark' && one.name === UNKNOWN_BASE);
+      const isRepeated = effects.some((one) => one.kind === 'send-sync' && one.peer === from);
+      if (isUnreadable && !isRepeated) this.#fail(from);
+      if (!isPartial && !isUnreadable) this.#answered.set(from, this.#asked.get(from) ?? 0);
     }
     for (const effect of effects) {
       if (effect.kind === 'send-sync') this.#asked.set(effect.peer, this.now);

@@ -7,6 +7,7 @@ import { History, refusal } from '../testing/history.ts';
 import { barriers } from './barriers.ts';
 
 const ASK: Effect = { kind: 'send-sync', peer: 'n0', url: '', ask: {}, push: null, isBrief: false };
+const NO_BASE: Effect = { kind: 'mark', name: 'a vector had to be said in full again' };
 const MEMBER = { node: 'n0', url: '', kem: '', certificate: '', madeMs: 0 };
 const EVENTS = {
   answer: { kind: 'sync-response', from: 'n0', page: { next: null } },
@@ -14,8 +15,10 @@ const EVENTS = {
   failure: { kind: 'unreachable', peer: 'n0', reason: 'no answer' },
 } as const satisfies { readonly [name: string]: Input };
 
+type Event = keyof typeof EVENTS | 'ask' | 'request' | 'resend' | 'back off';
+
 /** Whether node 1 may report an order as missing after these events. No node has the order. */
-function mayDeny(...events: readonly (keyof typeof EVENTS | 'ask' | 'request')[]): boolean {
+function mayDeny(...events: readonly Event[]): boolean {
   const history = new History(barriers());
   const members: Effect = { kind: 'members', members: [MEMBER], removed: [], farewells: [] };
   history.step(1, EVENTS.answer, [members]);
@@ -26,6 +29,8 @@ function mayDeny(...events: readonly (keyof typeof EVENTS | 'ask' | 'request')[]
   for (const event of events) {
     if (event === 'request') request = history.take(1, web);
     else if (event === 'ask') history.step(1, { kind: 'tick' }, [ASK]);
+    else if (event === 'resend') history.step(1, EVENTS.answer, [NO_BASE, ASK]);
+    else if (event === 'back off') history.step(1, EVENTS.answer, [NO_BASE]);
     else history.step(1, EVENTS[event]);
   }
   const response = refusal('order', 404, 'malformed');
@@ -50,6 +55,12 @@ test('a partial delta is not an answer', () => {
 test('an unreachable member is not waited for', () => {
   assert.ok(mayDeny('failure', 'request'));
   assert.ok(mayDeny('request', 'ask', 'failure'));
+});
+
+test('a response with an unknown base vector is no answer, and backing off is a failure', () => {
+  assert.not(mayDeny('request', 'ask', 'resend'));
+  assert.ok(mayDeny('request', 'ask', 'resend', 'answer'));
+  assert.ok(mayDeny('ask', 'back off', 'request'));
 });
 
 test.run();
