@@ -6,6 +6,7 @@
 import type { Policy } from '../../core/contract/policy.ts';
 import { valueOf } from '../../core/crdt/lattice.ts';
 import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
+import type { Schema } from '../../core/crdt/schema.ts';
 import {
   accountKey,
   authorizationSpec,
@@ -23,6 +24,7 @@ export type Origins = Map<string, string>;
 export class NodeModelStore implements ModelStore {
   policy: Policy;
   readonly #origins: Origins;
+  readonly #olderSchema: Schema | undefined;
   readonly #rows = new Map<string, Record>();
   /** The records that the last persist replaced, kept until `settle`. */
   #before = new Map<string, Record | undefined>();
@@ -32,8 +34,9 @@ export class NodeModelStore implements ModelStore {
   readonly #valid = new Map<string, Set<string>>();
   readonly #replacing = new Map<string, Set<string>>();
 
-  /** `origins` is shared by the stores of all nodes. */
-  constructor(disk: DiskView, origins: Origins, policy: Policy = POLICY) {
+  /** `origins` is shared by the stores of all nodes. `olderSchema` is for an earlier release. */
+  constructor(disk: DiskView, origins: Origins, policy: Policy = POLICY, olderSchema?: Schema) {
+    this.#olderSchema = olderSchema;
     this.policy = policy;
     this.#origins = origins;
     for (const record of disk.records()) this.#put(record);
@@ -91,7 +94,17 @@ export class NodeModelStore implements ModelStore {
     return result;
   }
 
-  #put(record: Record): void {
+  /** An earlier release stores the fields that it does not know, but never reads them. */
+  #readable(record: Record): Record {
+    const schema = this.#olderSchema;
+    if (schema?.kind(record.kind) === undefined) return record;
+    const all = Object.entries(record.fields);
+    const known = all.filter(([name]) => schema.isKnownField(record.kind, name));
+    return known.length === all.length ? record : { ...record, fields: Object.fromEntries(known) };
+  }
+
+  #put(stored: Record): void {
+    const record = this.#readable(stored);
     this.#rows.set(keyText(record), record);
     if (record.kind === 'account') this.#putKey(record);
     // The account may have held this key only in a version that this node never received.

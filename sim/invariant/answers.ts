@@ -23,6 +23,7 @@ import { wrongCommandAnswer } from '../check/model-command.ts';
 import { wrongRecallAnswer } from '../check/model-recall.ts';
 import { NodeModelStore, type Origins } from '../check/model-store.ts';
 import { wrongTaskAnswer } from '../check/model-task.ts';
+import { schemaOf } from '../release/modules.ts';
 import { isExempt } from '../release/release.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -50,7 +51,8 @@ export function answers(): Checker {
     believesPeers: true,
     ...perProcess(
       ({ node, disk }, world): AtNode => {
-        const model = new NodeModelStore(disk, origins, world.nodes[node]!.policy);
+        const { policy, release } = world.nodes[node]!;
+        const model = new NodeModelStore(disk, origins, policy, release && schemaOf(release));
         return { model, open: new Map(), commands: new Map() };
       },
       (node, step, world) => follow(node, said, step, world),
