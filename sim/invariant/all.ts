@@ -50,6 +50,7 @@ import { selfRepair } from './self-repair.ts';
 import { sessions } from './sessions.ts';
 import { storms } from './storms.ts';
 import { succession } from './succession.ts';
+import { takeovers } from './takeovers.ts';
 import { timestamps } from './timestamps.ts';
 import { tombstones } from './tombstones.ts';
 import { twoDisks } from './two-disks.ts';
@@ -112,4 +113,5 @@ export const CHECKERS: readonly CheckerFactory[] = [
   succession,
   announcements,
   twoDisks,
+  takeovers,
 ];
