@@ -15,8 +15,11 @@ import { isExempt } from '../release/release.ts';
 
 const PROMISE = 'an action and its audit line commit together';
 
-/** The event that must record a change, and a text identifying the change (false if none). */
-type Change = readonly [event: string, version: string | false];
+/**
+ * The event that must record a change, and a text identifying the change (false if none). An exempt
+ * change still counts as seen, because a merge may later remove the reason for the exemption.
+ */
+type Change = readonly [event: string, version: string | false, needsNoLine?: boolean];
 
 function changesIn({ kind, fields }: Record): readonly Change[] {
   const has = (field: string): string | false => fields[field] !== undefined && field;
@@ -33,7 +36,8 @@ function changesIn({ kind, fields }: Record): readonly Change[] {
         // After a revocation for key compromise by an earlier release, any node adds the field.
         [
           'ca: certificate revoked',
-          membersOf(fields['revocation'])['reason'] !== 1 && has('compromise'),
+          has('compromise'),
+          membersOf(fields['revocation'])['reason'] === 1,
         ],
         ['ca: certificates recalled', has('recall')],
       ];
@@ -72,11 +76,11 @@ export function auditedActions(): Checker {
   const seen = new Set<string>();
   /** The events that this record requires and no earlier record did. */
   const newIn = (record: Record): readonly string[] => {
-    return changesIn(record).flatMap(([event, version]) => {
+    return changesIn(record).flatMap(([event, version, needsNoLine]) => {
       const key = `${record.id} ${event} ${version}`;
       if (version === false || seen.has(key)) return [];
       seen.add(key);
-      return [event];
+      return needsNoLine ? [] : [event];
     });
   };
   return {
