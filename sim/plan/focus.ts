@@ -84,6 +84,10 @@ const REORDERING: Focus = {
   },
 };
 
+/**
+ * Outages outlast the leases, so work is orphaned. Meanwhile the survivors keep renewing other
+ * leases: the write slot, and the jobs lease, which servers poll at a multiple of the operators' rate.
+ */
 const TAKEOVERS: Focus = {
   name: 'lease takeovers',
   swarm: {
@@ -91,12 +95,15 @@ const TAKEOVERS: Focus = {
     ...LIGHT,
     flowsPerHour: [240],
     gossipIntervalMs: [500, 1000],
-    ownershipTtlSecs: [3, 5, 10],
-    serverFailPpm: [200_000],
-    crashesPerHour: [30, 120],
+    clients: [4, 6],
+    operatorsPerHour: [600],
+    logSecs: [0, 2, 2],
+    ownershipTtlSecs: [3, 10, 15],
+    serverFailPpm: [200_000, 400_000],
+    crashesPerHour: [60, 120],
     pausesPerHour: [30, 120],
     driftPpm: [0, 20_000],
-    faultSecs: [10, 20],
+    faultSecs: [20, 40],
   },
 };
 
