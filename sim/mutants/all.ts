@@ -14,6 +14,7 @@ import { HISTORY } from './history.ts';
 import { ISSUING } from './issuing.ts';
 import { JOBS } from './jobs.ts';
 import { KV_MUTANTS } from './kv.ts';
+import { LEASES } from './leases.ts';
 import { LOG } from './log.ts';
 import { MEMBERS } from './members.ts';
 import type { Mutant } from './mutant.ts';
@@ -46,6 +47,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...COMMITS,
   ...RELEASES,
   ...ACKNOWLEDGEMENTS,
+  ...LEASES,
 ];
 
 /** Forty seconds of two busy nodes. Each mutant adds only the faults that it needs. */
