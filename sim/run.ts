@@ -167,6 +167,7 @@ function settle(
         promise: 'once all faults are over, everything settles',
         nodes: [],
         explanation: [`after ${world.options.livenessSecs} s without faults: ${reason}`],
+        deadline: { stuck: recorder.lastActivity.stuckIn(reason) },
       });
     }
     return;

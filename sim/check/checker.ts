@@ -16,6 +16,15 @@ export interface Finding {
   readonly record?: string;
   /** A short explanation of how it happened, oldest event first. */
   readonly explanation: readonly string[];
+  /** Set if the liveness deadline passed, in which case no single event caused the violation. */
+  readonly deadline?: { readonly stuck: Stuck | undefined };
+}
+
+/** A client or node that did not settle, with the number and time of its last activity. */
+export interface Stuck {
+  readonly who: string;
+  readonly event: number;
+  readonly atUs: number;
 }
 
 export interface Violation extends Finding {
@@ -46,6 +55,11 @@ export interface Checker {
 }
 
 export type CheckerFactory = () => Checker;
+
+/** False for `situations`, which only counts coverage marks, so reports do not count it. */
+export function checksInvariant({ name }: Checker): boolean {
+  return name !== 'situations';
+}
 
 /** The hooks of a checker that follows each node's steps, with state that a restart replaces. */
 export function perProcess<State>(

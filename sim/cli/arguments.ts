@@ -1,11 +1,11 @@
 // Parses the simulator's command line: its flags, and each option of plan/options.ts in kebab-case.
 // Unknown or invalid arguments are errors.
 
-import { wrap } from '../../io/printable.ts';
 import type { Option } from '../../server/cli/command.ts';
-import { definitions, WIDTH } from '../../server/cli/layout.ts';
+import { columns, definitions } from '../../server/cli/layout.ts';
 import { LIMIT_NAMES, LIMIT_OPTIONS } from '../plan/limits.ts';
 import {
+  flagOf,
   OPTION_NAMES,
   type OptionName,
   type Options,
@@ -92,9 +92,11 @@ const WAYS = [
 export function usageText(called: string): string {
   const faults = OPTION_NAMES.filter((name) => !(name in LIMIT_OPTIONS)).map((name) => {
     const { about, min, max } = optionSpec(name);
-    return [`--${kebab(name)} ${min}…${max}`, about] as const;
+    return [`${flagOf(name)} ${min}…${max}`, about] as const;
   });
-  const limits = LIMIT_NAMES.map((name) => `--${kebab(name)}`).join(' ');
+  const limits = LIMIT_NAMES.map((name) => `${flagOf(name)} ${optionSpec(name).default}`);
+  const half = Math.ceil(limits.length / 2);
+  const limitRows = limits.slice(0, half).map((left, at) => [left, limits[half + at] ?? '']);
   return [
     `Usage: ${called} [OPTIONS]`,
     '',
@@ -106,8 +108,10 @@ export function usageText(called: string): string {
     '',
     ...definitions(faults),
     '',
-    'Internal limits, which core/lib/limits.ts and core/contract/limits.ts explain:',
-    ...wrap(limits, WIDTH - 2).map((line) => `  ${line}`),
+    'Internal limits, with their defaults. They are explained in core/lib/limits.ts',
+    'and core/contract/limits.ts.',
+    '',
+    ...columns(limitRows).map((line) => `  ${line}`),
     '',
     'Exit codes: 0 pass, 1 usage error, 2 crash, 3 safety failure,',
     '4 liveness failure, 5 nondeterminism.',
@@ -119,7 +123,7 @@ export const OPTIONS: readonly Option[] = [
   ...Object.entries(VALUED).map(([name, value]) => ({ name, value, doc: '' })),
   ...BARE.map((name) => ({ name, doc: '' })),
   ...OPTION_NAMES.map((name) => {
-    return { name: kebab(name), value: 'NUMBER', doc: optionSpec(name).about };
+    return { name: flagOf(name).slice(2), value: 'NUMBER', doc: optionSpec(name).about };
   }),
 ];
 
@@ -131,7 +135,7 @@ export function readArguments(argv: readonly string[]): Arguments | string {
   for (let at = 0; at < argv.length; at++) {
     const [name, inline] = splitFlag(argv[at] === '-h' ? '--help' : argv[at]!);
     if (name === undefined) return `unexpected argument: ${argv[at]}`;
-    const option = OPTION_NAMES.find((candidate) => kebab(candidate) === name);
+    const option = OPTION_NAMES.find((candidate) => flagOf(candidate) === `--${name}`);
     if ((BARE as readonly string[]).includes(name) && inline === undefined) {
       flags.add(name as Bare);
       continue;
@@ -147,10 +151,12 @@ export function readArguments(argv: readonly string[]): Arguments | string {
     else return `unknown option --${name}`;
   }
   const workload = (values.workload ?? 'any') as WorkloadChoice;
-  const error = values.workload === undefined ? undefined : workloadError(workload, overrides);
+  const error =
+    values.workload === undefined ? undefined : workloadError(workload, overrides, flagOf);
   if (error !== undefined) return `--workload ${error}`;
   return (
-    refuseOptions(overrides) ?? refuseNumbers(values) ?? { values, flags, overrides, workload }
+    refuseOptions(overrides, flagOf) ??
+    refuseNumbers(values) ?? { values, flags, overrides, workload }
   );
 }
 
@@ -167,7 +173,7 @@ export function jobsOf({ jobs }: Arguments['values']): number {
 /** Formats overrides as command-line flags. */
 export function overridesText(overrides: Partial<Options>): string {
   return Object.entries(overrides)
-    .map(([name, value]) => ` --${kebab(name)} ${value}`)
+    .map(([name, value]) => ` ${flagOf(name)} ${value}`)
     .join('');
 }
 
@@ -187,8 +193,4 @@ function splitFlag(text: string): readonly [name: string | undefined, inline?: s
   const match = /^--([a-z][a-z-]*)(?:=(.*))?$/.exec(text);
   if (match === null) return [undefined];
   return match[2] === undefined ? [match[1]] : [match[1], match[2]];
-}
-
-function kebab(name: string): string {
-  return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }

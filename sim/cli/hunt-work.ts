@@ -54,15 +54,15 @@ export function shrinkTrial(
   maxMs: number = MAX_SHRINK_MS,
 ): ShrunkSeed {
   const plan = planFor(task);
-  let deadlineMs: number | undefined;
+  const deadlineMs = performance.now() + maxMs;
   const attempt: Attempt = (candidate, wanted) => {
-    // After the deadline, candidates get no events. They cannot fail, so the shrinker gives up.
-    const isLate = deadlineMs !== undefined && performance.now() >= deadlineMs;
-    deadlineMs ??= performance.now() + maxMs;
-    const maxEvents = isLate ? 0 : Math.min(wanted, task.maxEvents);
+    const maxEvents = Math.min(wanted, task.maxEvents);
     return outcomeOf(run(candidate, { ...setupOf(plan), maxEvents, traceSink: heartbeat }));
   };
-  const shrunk = shrink(plan, attempt, { maxRuns: MAX_SHRINK_RUNS });
+  const shrunk = shrink(plan, attempt, {
+    maxRuns: MAX_SHRINK_RUNS,
+    isOutOfTime: () => performance.now() >= deadlineMs,
+  });
   if (shrunk === undefined) throw new Error('the seed did not fail a second time');
   return { scenario: shrunkScenario(shrunk), summary: shrunkText(shrunk) };
 }

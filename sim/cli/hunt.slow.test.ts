@@ -91,7 +91,7 @@ test('a failure replays from its seed and its scenario, and no file is overwritt
 test('a shrink that runs out of time still yields a scenario that fails', () => {
   const task = { ...argumentsOf(FAILING), seed: 1, maxEvents: 100_000, isChecked: false };
   const { scenario: text, summary } = shrinkTrial(task, () => {}, 0);
-  assert.match(summary, /100 ?%/);
+  assert.match(summary, /\(100%\) in 0 runs: .*; ran out of time/);
   const scenario = readScenario(text, 'shrunk.toml');
   assert.is(judge(scenario, setupOf(scenario.plan)).complaint, undefined);
 });

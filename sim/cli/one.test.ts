@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -83,6 +83,30 @@ test('a run that is cut short or does not recover never claims to have converged
   assert.match(stuck.text, /^Recovery +did not converge within 1s/m);
 });
 
+test('a liveness report quotes the last activity of the stuck client or node', () => {
+  const { lines, text } = simulate(
+    ...SMALL,
+    '--liveness-secs',
+    '1',
+    '--delay-us',
+    '500000',
+    '--trace',
+  );
+  const [, event] = /^Deadline +passed at 0:00:11.000000; .* of client 0 was:\nEvent +(\d+) /m.exec(
+    text,
+  )!;
+  const last = lines.findLast((line) => /^ +\d+ +\S+ +c0 +(call|reply|note) /.test(line));
+  assert.is(last!.trim().split(' ')[0], event);
+});
+
+test('the story names up to three changed limits, and counts more', () => {
+  const three =
+    '--buggify-ppm 0 --focus 0 --max-events 1 --rereads 1 --index-page 3 --push-burst 1';
+  const args = [...SMALL, ...three.split(' ')];
+  assert.match(simulate(...args).text, /--rereads 1,\s+--push-burst 1,\s+--index-page 3/);
+  assert.match(simulate(...args, '--live-turns', '1').text, '4 internal limits changed');
+});
+
 test('a failure report names the node and quotes the failing event as --trace prints it', () => {
   const printed = reportOf(UNSYNCED);
   assertFits(printed, 'safety');
@@ -124,6 +148,15 @@ test('a failure is shrunk to a file, whose replay says that it fails as expected
     assert.match(unexpected.text, /^Scenario +not as expected/m);
     assert.is(unexpected.code, 4);
     assert.is(simulate('--replay', from, '--shrink', '--out', to).code, 4);
+    const saved = readFileSync(to, 'utf8');
+    for (const source of [SMALL, ['--replay', from]]) {
+      assert.throws(
+        () => simulate(...source, '--shrink', '--out', to),
+        /already exists; delete it/,
+      );
+    }
+    assert.is(readFileSync(to, 'utf8'), saved);
+    assert.is(simulate('--replay', to, '--shrink', '--out', `${directory}/./to.toml`).code, 4);
     const expected = simulate('--replay', to);
     assert.equal([expected.code, expected.lines.at(-3)], [0, 'Scenario  as expected']);
     const nowhere = join(directory, 'missing', 'run.html');

@@ -1,6 +1,7 @@
 // Runs one seed and prints its story, followed by a report if it failed. The last two lines are
 // always the trace hash and the verdict. `--verbose` adds every option, count and coverage mark.
 
+import { checksInvariant } from '../check/checker.ts';
 import { EXIT_CODES, type Result } from '../check/verdict.ts';
 import { SECOND } from '../lib/clock.ts';
 import { optionsText } from '../plan/options.ts';
@@ -104,13 +105,11 @@ export function check(plan: Plan, result: Result, isWhole = true): readonly stri
   return [`the trace hashes were ${result.traceHash}, ${second}, and twice ${again.hash}`];
 }
 
-/** The checkers that apply to this plan. `situations` only counts coverage marks. */
+/** The checkers that apply to this plan. */
 function checkerNames({ options }: Plan, { checkers }: Setup): readonly string[] {
   return checkers
     .map((make) => make())
-    .filter(
-      ({ name, believesPeers }) => name !== 'situations' && !(believesPeers && options.liars > 0),
-    )
+    .filter((checker) => checksInvariant(checker) && !(checker.believesPeers && options.liars > 0))
     .map(({ name }) => name);
 }
 

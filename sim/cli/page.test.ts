@@ -10,7 +10,7 @@ import { SECOND } from '../lib/clock.ts';
 import { RunningHash } from '../lib/hash.ts';
 import { MUTANTS } from '../mutants/all.ts';
 import { quiet } from '../plan/options.ts';
-import { runAndReport } from './one.ts';
+import { runAndReport, runOne } from './one.ts';
 import { printedBy, reportOf } from './testing/session.ts';
 import type { Execute } from './watch.ts';
 
@@ -61,6 +61,20 @@ suiteInChromium('the diagram', (test, start) => {
     assert.equal(browser.troubles, []);
     return browser.run<string>(`document.getElementById('selected').innerText`);
   }
+
+  test('it opens at the last activity of a stuck client, and gives that event one time', async () => {
+    const file = join(directory, 'stuck.html');
+    const flags = '--seed 42 --nodes 2 --clients 1 --safety-secs 10 --log-secs 0 --liveness-secs 1';
+    const { text } = printedBy(
+      [...flags.split(' '), '--delay-us', '500000', '--html', file],
+      runOne,
+    );
+    const event = /^Event +(\d+) /m.exec(text)![1];
+    const selected = await selectedIn(file);
+    assert.match(selected, new RegExp(`\\bevent\\s+${event}\\s`));
+    const card = await browser.run<string>(`document.querySelector('.violation').innerText`);
+    assert.match(selected, new RegExp(`client 0: event ${event}, (\\S+)`).exec(card)![1]!);
+  });
 
   test('it opens with the event of the failure report selected', async () => {
     const file = join(directory, 'mutant.html');

@@ -1,6 +1,7 @@
 // `--shrink`: reduces a failing run to a scenario file of explicit decisions that reproduces the
 // same violation.
 
+import { existsSync, realpathSync, statSync } from 'node:fs';
 import { EXIT_CODES } from '../check/verdict.ts';
 import type { Plan } from '../plan/plan.ts';
 import { defaultPlan } from '../registry.ts';
@@ -11,7 +12,7 @@ import { shrink, shrunkScenario, shrunkText } from '../scenario/shrink.ts';
 import type { Attempt } from '../scenario/shrink-search.ts';
 import { replayFile } from './command-lines.ts';
 import { headline, printOptions } from './one.ts';
-import { writeOutput } from './output-file.ts';
+import { UsageError, writeOutput } from './output-file.ts';
 import { setupOf } from './registry.ts';
 import type { Command, Session } from './session.ts';
 
@@ -29,6 +30,7 @@ export function shrinkPlan(session: Session, plan: Plan): number {
   const print = (lines: readonly string[]): void => {
     for (const line of lines) session.print(line);
   };
+  checkOutput(session);
   print(headline(plan));
   const attempt: Attempt = (candidate, maxEvents) => {
     return outcomeOf(run(candidate, { ...setupOf(plan), maxEvents }));
@@ -52,6 +54,14 @@ export function shrinkPlan(session: Session, plan: Plan): number {
     print(commandRow('Replay', replayFile(session.called, out)));
   }
   return EXIT_CODES[run(shrunk.plan, setupOf(plan)).verdict];
+}
+
+/** Only the scenario that is being shrunk may be replaced, or an empty file such as mktemp's. */
+function checkOutput(session: Session): void {
+  const { out, replay } = session.arguments.values;
+  if (out === undefined || !existsSync(out) || statSync(out).size === 0) return;
+  if (replay !== undefined && realpathSync(replay) === realpathSync(out)) return;
+  throw new UsageError(`${out} already exists; delete it, or give --out another file name`);
 }
 
 /** Shrinking is slow, so a scenario that cannot be saved is printed instead of being lost. */

@@ -6,7 +6,7 @@ import { RecentEvents } from '../report/failure-report.ts';
 import { Story } from '../report/story.ts';
 import type { Setup } from '../run.ts';
 import { DiagramBuilder } from '../trace/diagram.ts';
-import { failuresOf } from '../trace/failure.ts';
+import { failuresOf, quotedEvent } from '../trace/failure.ts';
 import { lineOf, TRACE_LEGEND } from '../trace/line.ts';
 import type { TraceSink } from '../trace/recorder.ts';
 import { writePage } from './page.ts';
@@ -37,7 +37,7 @@ export function watch(session: Session, plan: Plan, setup: Setup, execute: Execu
   const startMs = performance.now();
   const { result, notes = [] } = execute({ ...setup, traceSink: together(sinks) });
   const hostMs = performance.now() - startMs;
-  const events = failuresOf(result).map(({ event }) => event);
+  const events = failuresOf(result).map(quotedEvent);
   const traceLines = new Map(events.map((event) => [event, recent.line(event)]));
   // Neither a diagram nor the recent events hold all of a long run, so a report may need a second.
   const isDrawn = diagram === undefined || diagram.covers(events[0] ?? 1);
@@ -47,7 +47,7 @@ export function watch(session: Session, plan: Plan, setup: Setup, execute: Execu
       if (traceLines.has(index + 1)) traceLines.set(index + 1, lineOf(seen, index));
       focused?.sink(seen, index, hash);
     };
-    execute({ ...setup, traceSink: collect, ...(isDrawn && { maxEvents: events.at(-1)! }) });
+    execute({ ...setup, traceSink: collect, ...(isDrawn && { maxEvents: Math.max(...events) }) });
   }
   if (diagram !== undefined) writePage(values.html!, (focused ?? diagram).finish(result));
   return { result, notes, story, traceLines, hostMs };

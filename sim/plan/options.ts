@@ -451,15 +451,24 @@ export function quiet(overrides: Partial<Options> = {}): Options {
   return Object.fromEntries(pairs) as Options;
 }
 
-/** Returns an error message if the options are invalid. */
-export function refuseOptions(options: Partial<Options>): string | undefined {
+/** An option's command-line flag: `--safety-secs` for `safetySecs`. */
+export function flagOf(name: string): string {
+  return `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+}
+
+/** Returns an error message if the options are invalid. `spell` formats an option's name in it. */
+export function refuseOptions(
+  options: Partial<Options>,
+  spell: (name: string) => string = String,
+): string | undefined {
   for (const [name, value] of Object.entries(options)) {
-    if (!Object.hasOwn(OPTIONS, name)) return `there is no option ${name}`;
+    if (!Object.hasOwn(OPTIONS, name)) return `there is no option ${spell(name)}`;
     const { min, max } = optionSpec(name as OptionName);
     const isGood = Number.isSafeInteger(value) && value >= min && value <= max;
-    if (!isGood) return `${name} must be a whole number from ${min} to ${max}, not ${value}`;
+    if (!isGood) return `${spell(name)} must be a whole number from ${min} to ${max}, not ${value}`;
   }
-  if ((options.nonceWindow ?? 0) % 8 !== 0) return 'nonceWindow must be a multiple of 8';
+  if ((options.nonceWindow ?? 0) % 8 !== 0)
+    return `${spell('nonceWindow')} must be a multiple of 8`;
   return undefined;
 }
 

@@ -32,11 +32,15 @@ export function disabledOptions(workload: WorkloadName): Partial<Options> {
   return Object.fromEntries(UNSUPPORTED[workload].map((name) => [name, 0]));
 }
 
-/** Why this workload cannot run with these options; undefined if it can. */
-export function workloadError(workload: unknown, options: Partial<Options>): string | undefined {
+/** Why this workload cannot run with these options; undefined if it can. `spell` formats a name. */
+export function workloadError(
+  workload: unknown,
+  options: Partial<Options>,
+  spell: (name: string) => string = String,
+): string | undefined {
   if (typeof workload !== 'string' || !Object.hasOwn(UNSUPPORTED, workload)) {
     return `must be one of ${Object.keys(UNSUPPORTED).join(', ')}`;
   }
   const used = UNSUPPORTED[workload as WorkloadName].find((name) => (options[name] ?? 0) !== 0);
-  return used && `${workload} does not support the option ${used}`;
+  return used && `${workload} does not support the option ${spell(used)}`;
 }

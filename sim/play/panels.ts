@@ -2,7 +2,7 @@
 // the event log and the final verdict.
 
 import { counted } from '../../core/lib/time.ts';
-import type { Violation } from '../check/checker.ts';
+import { checksInvariant, type Violation } from '../check/checker.ts';
 import { endpointName } from '../plan/plan.ts';
 import { escapeHtml } from '../trace/html.ts';
 import { contentText } from '../trace/line.ts';
@@ -62,7 +62,7 @@ export function renderChecks({ play }: View): string {
   const [first] = violations;
   if (first !== undefined)
     return `<span class="badge bad">Violated: ${escapeHtml(first.promise)}</span>`;
-  return `<span class="badge good">✓ ${checkers.length} checkers, no violations</span>`;
+  return `<span class="badge good">✓ ${checkers.filter(checksInvariant).length} checkers, no violations</span>`;
 }
 
 /** While paused, describes the message that the last step delivered or dropped. */

@@ -14,7 +14,15 @@ import { renderInspector } from './inspector.ts';
 import * as panels from './panels.ts';
 import { playgroundPlan } from './plan.ts';
 import { type Outcome, Playground } from './playground.ts';
-import { certificatesOf, renderNodes, renderWires, statusOf } from './stage.ts';
+import {
+  CENTER,
+  certificatesOf,
+  controlPoint,
+  type Point,
+  renderNodes,
+  renderWires,
+  statusOf,
+} from './stage.ts';
 
 const ACME: Setup = workloadOf({});
 const MONKEY = stream('playground.test');
@@ -47,6 +55,22 @@ function replay({ scenario, result }: Outcome, setup = ACME): void {
   assert.is(judged.complaint, undefined);
   assert.is(judged.result.traceHash, result.traceHash);
 }
+
+test('the count of checkers omits the one that only counts coverage marks', () => {
+  const view = { play: start(), selected: 0, isPaused: false };
+  assert.match(panels.renderChecks(view), `✓ ${ACME.checkers.length - 1} checkers`);
+});
+
+test('a cut link curves around the clients only if they are in its way', () => {
+  const middleOf = (from: Point, to: Point): Point => {
+    const [x, y] = controlPoint(from, to);
+    return [(from[0] + 2 * x + to[0]) / 4, (from[1] + 2 * y + to[1]) / 4];
+  };
+  const [x, y] = CENTER;
+  assert.equal(middleOf([10, y], [90, y]), [x, y + 15]);
+  assert.equal(middleOf([10, y - 5], [90, y - 5]), [x, y - 15]);
+  assert.equal(middleOf([10, y - 30], [90, y - 30]), [x, y - 30]);
+});
 
 test('both sides of a partition issue, and merge when it heals', () => {
   const play = start({ nodes: 4 });

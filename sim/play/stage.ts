@@ -16,6 +16,8 @@ export type Layout = ReadonlyMap<number, Point>;
 
 /** Where the clients are. */
 export const CENTER: Point = [50, 52];
+/** How far a cut link stays from the center. */
+const CLEARANCE = 15;
 const MAX_CHIPS = 4;
 const RADIUS = { gossip: 3, delta: 7, client: 6, lost: 4 } as const;
 
@@ -23,8 +25,9 @@ export function renderWires({ play }: View, layout: Layout): string {
   const members = membersOf(play);
   const links = members.flatMap((a, at) => {
     return members.slice(at + 1).map((b) => {
-      const style = isCut(play, a.index, b.index) ? 'cut' : a.isUp && b.isUp ? 'open' : 'idle';
-      return line(`link ${style}`, layout.get(a.index)!, layout.get(b.index)!);
+      const [from, to] = [layout.get(a.index)!, layout.get(b.index)!];
+      if (isCut(play, a.index, b.index)) return cutLink(from, to);
+      return line(`link ${a.isUp && b.isUp ? 'open' : 'idle'}`, from, to);
     });
   });
   const flights = play.activity.flightsAt(play.nowUs);
@@ -88,6 +91,26 @@ function renderFlight(flight: Flight, nowUs: number, layout: Layout): string {
   const opacity = kind === 'lost' ? Math.min(1, 2 - 2 * progress) : 1;
   const trail = line('trail', along(Math.max(0, part - 0.12)), [x, y]);
   return `<g class="flight ${kind}" opacity="${opacity.toFixed(2)}">${trail}<circle cx="${percent(x)}" cy="${percent(y)}" r="${RADIUS[kind]}"/></g>`;
+}
+
+/** Curves around the clients, who would otherwise appear to be cut off too. */
+function cutLink(from: Point, to: Point): string {
+  const points = [from, controlPoint(from, to), to];
+  const [start, control, end] = points.map(([x, y]) => `${x.toFixed(2)} ${y.toFixed(2)}`);
+  // A path cannot use percentages, so it gets a viewport of its own.
+  return `<svg viewBox="0 0 100 100" preserveAspectRatio="none"><path class="link cut" d="M${start} Q${control} ${end}"/></svg>`;
+}
+
+/** The control point of a quadratic curve that keeps clear of the center. */
+export function controlPoint([x1, y1]: Point, [x2, y2]: Point): Point {
+  const [x, y] = [(x1 + x2) / 2, (y1 + y2) / 2];
+  const length = Math.hypot(x2 - x1, y2 - y1) || 1;
+  const [normalX, normalY] = [(y1 - y2) / length, (x2 - x1) / length];
+  const distance = (x - CENTER[0]) * normalX + (y - CENTER[1]) * normalY;
+  // The curve moves half as far as its control point. The margin keeps a diameter from flickering.
+  const side = distance < -1 ? -1 : 1;
+  const shift = 2 * side * Math.max(0, CLEARANCE - side * distance);
+  return [x + shift * normalX, y + shift * normalY];
 }
 
 function line(style: string, [x1, y1]: Point, [x2, y2]: Point): string {

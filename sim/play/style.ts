@@ -56,7 +56,7 @@ main { flex: 1; min-height: 0; display: grid; gap: 12px; grid-template: minmax(0
 #stage { position: relative; flex: 1; width: 100%; max-width: 860px; margin: 0 auto; }
 #wires { position: absolute; width: 100%; height: 100%; }
 .link { stroke: var(--wire); stroke-width: 1.5; } .link.idle { opacity: .3; }
-.link.cut { stroke: var(--bad); stroke-dasharray: 3 8; opacity: .6; }
+.link.cut { stroke: var(--bad); stroke-dasharray: 3 8; opacity: .6; fill: none; vector-effect: non-scaling-stroke; }
 .gossip { color: var(--gossip); } .delta { color: var(--delta); }
 .client { color: var(--accent); } .lost { color: var(--bad); }
 .flight { fill: currentColor; } .flight.lost circle { fill: var(--surface); stroke: currentColor; stroke-width: 2; }

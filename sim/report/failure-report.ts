@@ -2,8 +2,8 @@
 // record and the checker's explanation.
 
 import type { Violation } from '../check/checker.ts';
-import { THROWS } from '../trace/failure.ts';
-import { lineOf } from '../trace/line.ts';
+import { quotedEvent, THROWS } from '../trace/failure.ts';
+import { lineOf, timeText } from '../trace/line.ts';
 import type { TraceSink } from '../trace/recorder.ts';
 import type { Observation } from '../world/observation.ts';
 import { bulletRow, countText, listRow, row } from './layout.ts';
@@ -37,7 +37,10 @@ export function failureLines(
   isVerbose: boolean,
 ): readonly string[] {
   const shown = isVerbose ? failures : failures.slice(0, 1);
-  const lines = shown.flatMap((one) => ['', ...linesOf(one, traceLine(one.event), isVerbose)]);
+  const lines = shown.flatMap((one) => [
+    '',
+    ...linesOf(one, traceLine(quotedEvent(one)), isVerbose),
+  ]);
   const more = failures.length - shown.length;
   if (more === 0) return lines;
   return [...lines, ...row('Also', `${countText(more, 'more violation')}; see --verbose`)];
@@ -48,10 +51,21 @@ function linesOf(failure: Violation, traceLine: string, isVerbose: boolean): rea
   const names = nodes.map((node) => `n${node}`);
   return [
     ...row('Violated', promise === THROWS ? promise : `${promise} (checker ${checker})`),
-    ...row('Event', traceLine.trim()),
+    ...eventLines(failure, traceLine.trim()),
     ...listRow(nodes.length === 1 ? 'Node' : 'Nodes', names),
     ...(record === undefined ? [] : row('Record', record)),
     ...bulletRow('Cause', isVerbose ? failure.explanation : causesOf(failure)),
+  ];
+}
+
+function eventLines({ deadline, atUs }: Violation, traceLine: string): readonly string[] {
+  if (deadline === undefined) return row('Event', traceLine);
+  const passed = `passed at ${timeText(atUs)}`;
+  if (deadline.stuck === undefined)
+    return row('Deadline', `${passed}; no single event is at fault`);
+  return [
+    ...row('Deadline', `${passed}; the last activity of ${deadline.stuck.who} was:`),
+    ...row('Event', traceLine),
   ];
 }
 

@@ -4,8 +4,8 @@
 import type { Result } from '../check/verdict.ts';
 import { MS, SECOND } from '../lib/clock.ts';
 import { LIMIT_NAMES } from '../plan/limits.ts';
-import { isByzantine } from '../plan/members.ts';
-import { type OptionName, optionSpec } from '../plan/options.ts';
+import { isByzantine, isJoiner } from '../plan/members.ts';
+import { flagOf, type OptionName, optionSpec } from '../plan/options.ts';
 import type { Plan } from '../plan/plan.ts';
 import { failuresOf } from '../trace/failure.ts';
 import type { TraceSink } from '../trace/recorder.ts';
@@ -23,6 +23,8 @@ export interface Ending {
 
 /** The timeline gets at least this many lines, even if the rest is unusually long. */
 const MIN_TIMELINE = 7;
+/** If more internal limits than this are changed, they are only counted. */
+const MAX_NAMED_LIMITS = 3;
 
 export class Story {
   readonly #plan: Plan;
@@ -32,7 +34,7 @@ export class Story {
 
   constructor(plan: Plan) {
     this.#plan = plan;
-    this.#timeline = new Timeline(plan.options.nodes);
+    this.#timeline = new Timeline(plan.options.nodes, (node) => isJoiner(node, plan.options));
   }
 
   get sink(): TraceSink {
@@ -94,13 +96,13 @@ function clusterOf({ options, workload }: Plan): readonly string[] {
 /** The options that shape a run most. `--verbose` prints them all. */
 function settingsOf({ options }: Plan): readonly string[] {
   const isChanged = (name: OptionName): boolean => options[name] !== optionSpec(name).default;
-  const limits = LIMIT_NAMES.filter(isChanged).length;
+  const limits = LIMIT_NAMES.filter(isChanged).map((name) => `${flagOf(name)} ${options[name]}`);
   const tombstoneTtl = roughDuration(options.tombstoneTtlSecs * SECOND);
   return [
     `gossip every ${roughDuration(options.gossipIntervalMs * MS)}`,
     `leases of ${roughDuration(options.ownershipTtlSecs * SECOND)}`,
     ...(isChanged('tombstoneTtlSecs') ? [`tombstones kept for ${tombstoneTtl}`] : []),
-    ...(limits > 0 ? [`${countText(limits, 'internal limit')} changed`] : []),
+    ...(limits.length > MAX_NAMED_LIMITS ? [`${limits.length} internal limits changed`] : limits),
     ...(options.skewMs > 0 ? [`clock skew up to ${roughDuration(options.skewMs * MS)}`] : []),
     ...(options.logSecs > 0 ? ['issuance log'] : []),
     ...(options.bindings > 0 ? ['EAB required'] : []),

@@ -41,6 +41,16 @@ test('each fault is drawn on its lane at its time, and counted unless it had no 
   ]);
 });
 
+test('a node that has not joined yet is not drawn as down', () => {
+  const timeline = new Timeline(2, (node) => node === 1);
+  start(timeline, 0, 0);
+  inject(timeline, { kind: 'join', atUs: 5 * SECOND, node: 1 });
+  start(timeline, 1, 5 * SECOND);
+  const lines = timeline.lines(70 * SECOND, 10);
+  assert.match(lines[2]!, /^ {2}n1 +-{5}J\.{64}$/);
+  assert.match(lines.at(-1)!, '- not joined');
+});
+
 test('thousands of faults on 32 nodes over nine days fit, and a rare one stays visible', () => {
   const safetySecs = 9 * 86_400;
   const rates = OPTION_NAMES.filter((name) => name.endsWith('PerHour')).map((name) => [name, 0]);

@@ -30,7 +30,7 @@ const KINDS: { readonly [K in Kind]: readonly [symbol: string, one: string, many
   message: ['M', 'message fault'],
 };
 
-const [UP, IMPAIRED, DOWN, FAILED] = ['.', '~', '_', '!'];
+const [UP, IMPAIRED, DOWN, NOT_JOINED, FAILED] = ['.', '~', '_', '-', '!'];
 const NETWORK = -1;
 
 interface Span {
@@ -55,12 +55,16 @@ export class Timeline {
   readonly #faults = new Map<Kind, Point[]>();
   readonly #impairments: Span[] = [];
   readonly #outages: Span[] = [];
-  /** The latest outage of each node. Every node is down until its first start. */
+  /** For each node that joins later, the time before its first start. */
+  readonly #beforeJoin: Span[] = [];
+  /** The latest span in which each node was not running. The first lasts until its first start. */
   readonly #latest: Span[] = [];
 
-  constructor(nodes: number) {
+  constructor(nodes: number, isJoiner: (node: number) => boolean = () => false) {
     this.#nodes = nodes;
-    for (let node = 0; node < nodes; node++) this.#down(node, 0);
+    for (let node = 0; node < nodes; node++) {
+      this.#down(node, 0, isJoiner(node) ? this.#beforeJoin : this.#outages);
+    }
   }
 
   observe(seen: Observation): void {
@@ -109,9 +113,9 @@ export class Timeline {
     this.#faults.get(kind)!.push({ lane, atUs });
   }
 
-  #down(lane: number, fromUs: number): void {
+  #down(lane: number, fromUs: number, spans: Span[] = this.#outages): void {
     this.#latest[lane] = { lane, fromUs, toUs: Number.POSITIVE_INFINITY };
-    this.#outages.push(this.#latest[lane]);
+    spans.push(this.#latest[lane]);
   }
 
   #commonestFirst(): readonly (readonly [Kind, readonly Point[]])[] {
@@ -130,6 +134,7 @@ export class Timeline {
       }
     };
     paint(this.#impairments, IMPAIRED);
+    paint(this.#beforeJoin, NOT_JOINED);
     paint(this.#outages, DOWN);
     for (const [kind, points] of this.#commonestFirst()) {
       for (const { lane, atUs } of points) if (has(lane)) cells[cellOf(atUs)] = KINDS[kind][0];
@@ -146,6 +151,7 @@ export class Timeline {
     });
     const states =
       counts.length === 0 ? ['no faults injected'] : [`${DOWN} down`, `${IMPAIRED} impaired`];
+    if (this.#beforeJoin.length > 0) states.push(`${NOT_JOINED} not joined`);
     return listRow('', [...counts, ...states, ...(hasFailure ? [`${FAILED} failure`] : [])], '  ');
   }
 }

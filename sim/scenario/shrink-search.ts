@@ -21,6 +21,8 @@ export type Attempt = (plan: Plan, maxEvents: number) => PlanResult;
 export interface ShrinkOptions {
   /** The budget of runs. When it is spent, the smallest plan so far is the result. */
   readonly maxRuns: number;
+  /** Asked before each run. Once it returns true, the search ends as if the budget were spent. */
+  readonly isOutOfTime?: () => boolean;
   /** Called whenever a candidate is accepted. */
   readonly progress?: (state: { readonly runs: number; readonly events: number }) => void;
 }
@@ -41,6 +43,7 @@ export class Search {
   #outcome: PlanResult;
   #runs = 0;
   #hasReserve = true;
+  #isOutOfTime = false;
 
   constructor(
     start: { readonly plan: Plan; readonly outcome: PlanResult; readonly promise: string },
@@ -67,7 +70,12 @@ export class Search {
     return this.#runs;
   }
 
+  get isOutOfTime(): boolean {
+    return this.#isOutOfTime;
+  }
+
   get isOver(): boolean {
+    if (this.#isOutOfTime) return true;
     const isReserved = this.#hasReserve && (this.#outcome.messageFaults?.length ?? 0) > 0;
     return this.#runs >= this.#options.maxRuns * (isReserved ? 1 - RESERVE : 1);
   }
@@ -89,6 +97,8 @@ export class Search {
     const text = JSON.stringify(plan);
     const isTried = (this.#tried.get(text) ?? 0) >= maxEvents;
     if (this.isOver || isTried || text === JSON.stringify(this.#plan)) return false;
+    this.#isOutOfTime = this.#options.isOutOfTime?.() ?? false;
+    if (this.#isOutOfTime) return false;
     this.#tried.set(text, maxEvents);
     this.#runs++;
     const outcome = this.#attempt(plan, maxEvents);

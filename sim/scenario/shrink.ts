@@ -16,6 +16,8 @@ export interface Shrunk {
   readonly plan: Plan;
   readonly promise: string;
   readonly runs: number;
+  /** The search stopped early, so the plan may shrink further. */
+  readonly isOutOfTime: boolean;
   readonly eventsBefore: number;
   readonly eventsAfter: number;
 }
@@ -35,6 +37,7 @@ export function shrink(given: Plan, attempt: Attempt, options: ShrinkOptions): S
     plan: search.plan,
     promise,
     runs: search.runs,
+    isOutOfTime: search.isOutOfTime,
     eventsBefore: outcome.events,
     eventsAfter: search.outcome.events,
   };
@@ -52,10 +55,13 @@ export function shrunkScenario({ plan, promise }: Shrunk): string {
 }
 
 /** `12345 events became 678 (5%) in 90 runs: 2 nodes, 1 decision`. */
-export function shrunkText({ eventsBefore, eventsAfter, runs, plan }: Shrunk): string {
+export function shrunkText({ eventsBefore, eventsAfter, runs, plan, isOutOfTime }: Shrunk): string {
   const percent = Math.ceil((100 * eventsAfter) / eventsBefore);
   const size = `${counted(plan.options.nodes, 'node')}, ${counted(plan.decisions.length, 'decision')}`;
-  return `${eventsBefore} events became ${eventsAfter} (${percent}%) in ${counted(runs, 'run')}: ${size}`;
+  const note = isOutOfTime
+    ? '; ran out of time, so --replay FILE --shrink may reduce it further'
+    : '';
+  return `${eventsBefore} events became ${eventsAfter} (${percent}%) in ${counted(runs, 'run')}: ${size}${note}`;
 }
 
 function repeatPasses(search: Search): void {

@@ -31,6 +31,11 @@ export function failuresOf({ violations, crash, failure = '' }: Result): readonl
   return [...violations, thrown].sort((a, b) => a.event - b.event);
 }
 
+/** The event that a report quotes: the last activity of a stuck client or node, if there is one. */
+export function quotedEvent({ deadline, event }: Violation): number {
+  return deadline?.stuck?.event ?? event;
+}
+
 /** Describes the input that the core threw on, with its record if it refers to a single one. */
 export function crashInput(input: Input | undefined): Pick<CrashSite, 'input' | 'record'> {
   if (input === undefined) return { input: 'boot' };

@@ -7,6 +7,7 @@ import { RunningHash } from '../lib/hash.ts';
 import type { Observation, ObservationKind } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 import { foldObservation } from './hash.ts';
+import { LastActivity } from './last-activity.ts';
 
 /** Sees each observation with its number, from 0, after it was added to the hash. */
 export type TraceSink = (observation: Observation, index: number, hash: RunningHash) => void;
@@ -23,6 +24,7 @@ export class Recorder {
   readonly marks: Map<string, number> = new Map();
   readonly violations: Violation[] = [];
   readonly checkers: readonly Checker[];
+  readonly lastActivity: LastActivity = new LastActivity();
   readonly #watching = new Map<ObservationKind, Checker[]>();
   readonly #sink: TraceSink | undefined;
   readonly #recent: Observation[] = [];
@@ -67,6 +69,7 @@ export class Recorder {
     this.#recent[this.#events % RECENT] = observation;
     this.count(observation.kind);
     const index = this.#events++;
+    this.lastActivity.observe(observation, index + 1);
     this.#sink?.(observation, index, this.hash);
     if (this.isOver && index === this.violations[this.#most - 1]!.event + MAX_OVERRUN) {
       throw new Error('a process keeps stepping without returning to its event loop');

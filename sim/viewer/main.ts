@@ -194,8 +194,13 @@ function showViolation(index: number): void {
   const violation = diagram.violations[index];
   if (violation === undefined) return;
   shownViolation = index;
+  const { event, atUs } = violation.deadline?.stuck ?? violation;
+  const hasEvent = violation.deadline === undefined || violation.deadline.stuck !== undefined;
   // A later violation may lie outside the events that the page holds.
-  if (!showEvent(violation.event)) view.goTo(violation.atUs);
+  if (!hasEvent || !showEvent(event)) {
+    choose(undefined);
+    view.goTo(atUs);
+  }
   redraw();
 }
 

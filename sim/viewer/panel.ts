@@ -50,13 +50,13 @@ export function showViolations({ diagram }: State, host: PanelHost): void {
   }
   section.replaceChildren(element('h2', 'Violations'));
   for (const [index, violation] of violations.entries()) {
-    const { promise, checker, nodes, atUs, event, record, explanation } = violation;
+    const { promise, checker, nodes, record, explanation } = violation;
     const card = element('button', '', 'violation');
     card.type = 'button';
     const where = nodes.map((node) => `n${node}`).join(', ');
     card.append(
       element('b', promise),
-      element('small', `event ${event}, ${clockText(atUs, 1)}${where === '' ? '' : `, ${where}`}`),
+      element('small', `${whenText(violation)}${where === '' ? '' : `, ${where}`}`),
       element('small', `${record === undefined ? '' : `${record}, `}found by ${checker}`),
     );
     const list = element('ol');
@@ -65,6 +65,14 @@ export function showViolations({ diagram }: State, host: PanelHost): void {
     card.addEventListener('click', () => host.showViolation(index));
     section.append(card);
   }
+}
+
+function whenText({ deadline, event, atUs }: State['diagram']['violations'][number]): string {
+  if (deadline === undefined) return `event ${event}, ${clockText(atUs, 1)}`;
+  const { stuck } = deadline;
+  const passed = `deadline at ${clockText(atUs, 1)}`;
+  if (stuck === undefined) return passed;
+  return `${passed}; last activity of ${stuck.who}: event ${stuck.event}, ${clockText(stuck.atUs, 1)}`;
 }
 
 export function showSelected(state: State, host: PanelHost): void {
