@@ -31,7 +31,7 @@ export function renderWires({ play }: View, layout: Layout): string {
     });
   });
   const flights = play.activity.flightsAt(play.nowUs);
-  return links.join('') + flights.map((one) => renderFlight(one, play.nowUs, layout)).join('');
+  return links.join('') + flights.map((one) => renderFlight(one, play, layout)).join('');
 }
 
 export function renderNodes({ play, selected }: View, layout: Layout): string {
@@ -79,13 +79,18 @@ export function statusOf(play: Playground, machine: Machine): readonly [tone: st
   return isCurrent ? ['good', 'up to date'] : ['warn', 'behind'];
 }
 
-function renderFlight(flight: Flight, nowUs: number, layout: Layout): string {
+function renderFlight(flight: Flight, play: Playground, layout: Layout): string {
   const { message, kind, sentUs, arrivalUs } = flight;
   const [from = CENTER, to = CENTER] = [layout.get(message.from), layout.get(message.to)];
-  const progress = (nowUs - sentUs) / Math.max(1, arrivalUs - sentUs);
+  const progress = (play.nowUs - sentUs) / Math.max(1, arrivalUs - sentUs);
   const part = kind === 'lost' ? Math.min(progress, 0.45) : progress;
+  // A message on a cut link follows its curve, which starts at the lower-numbered node.
+  const isCurved =
+    layout.has(message.from) && layout.has(message.to) && isCut(play, message.from, message.to);
+  const control = message.from < message.to ? controlPoint(from, to) : controlPoint(to, from);
   const along = (share: number): Point => {
-    return [from[0] + (to[0] - from[0]) * share, from[1] + (to[1] - from[1]) * share];
+    if (!isCurved) return between(from, to, share);
+    return between(between(from, control, share), between(control, to, share), share);
   };
   const [x, y] = along(part);
   const opacity = kind === 'lost' ? Math.min(1, 2 - 2 * progress) : 1;
@@ -111,6 +116,10 @@ export function controlPoint([x1, y1]: Point, [x2, y2]: Point): Point {
   const side = distance < -1 ? -1 : 1;
   const shift = 2 * side * Math.max(0, CLEARANCE - side * distance);
   return [x + shift * normalX, y + shift * normalY];
+}
+
+function between([x1, y1]: Point, [x2, y2]: Point, share: number): Point {
+  return [x1 + (x2 - x1) * share, y1 + (y2 - y1) * share];
 }
 
 function line(style: string, [x1, y1]: Point, [x2, y2]: Point): string {
