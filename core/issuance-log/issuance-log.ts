@@ -6,7 +6,6 @@ import { LIMITS } from '../contract/limits.ts';
 import type { LogPolicy } from '../contract/log.ts';
 import type { RangeQuery } from '../crdt/columns.ts';
 import { Backlog } from './backlog.ts';
-import { FORMAT } from './format.ts';
 import type { Learner } from './learner.ts';
 import type { LoggedEntry } from './rows.ts';
 import type { Votes } from './votes.ts';
@@ -203,7 +202,7 @@ export class IssuanceLog {
       this.orders.remove(serial);
       if (this.awaited.has(serial)) this.awaited.set(serial, place + at);
     });
-    const isMore = this.backlog.size >= FORMAT.tileWidth || this.orders.size > 0;
+    const isMore = this.backlog.size >= LIMITS.logBatchEntries || this.orders.size > 0;
     this.writeMonoMs = monoMs + (isMore ? LIMITS.logPauseMs : this.policy.intervalMs);
     this.isWanting = true;
     if (this.size < this.heardSize) this.askMonoMs = monoMs;

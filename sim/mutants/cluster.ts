@@ -188,7 +188,7 @@ export const CLUSTER: readonly Mutant[] = [
   {
     name: 'what expires goes by one clock',
     what: 'a node asks no other clock before it lets go of what has expired by its own',
-    catchers: ['durability'],
+    catchers: ['expiry-votes', 'durability'],
     seeds: 4,
     options: {
       nodes: 3,

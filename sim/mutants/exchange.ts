@@ -51,7 +51,7 @@ export const EXCHANGE: readonly Mutant[] = [
   {
     name: 'the vector of a page is taken after its records',
     what: 'writes made while the page was being filled count as sent',
-    catchers: ['vector', 'durable-before-visible'],
+    catchers: ['self-repair', 'vector', 'durable-before-visible'],
     seeds: 10,
     failure: 7,
     // A fresh process has no cached recent records, so it reads from disk while writes continue.
@@ -84,7 +84,7 @@ export const EXCHANGE: readonly Mutant[] = [
   {
     name: 'pages count as seen but are not kept',
     what: 'what a page brought is persisted as seen, without its records',
-    catchers: ['vector'],
+    catchers: ['digests', 'vector'],
     seeds: 1,
     build: onEffect(() => (effect, input) => {
       if (effect.kind !== 'persist' || pageIn(input) === undefined) return [effect];

@@ -8,7 +8,7 @@ export const RELEASES: readonly Mutant[] = [
   {
     name: 'a status is out of order for an older node',
     what: 'a failed dns-account-01 challenge is stored as invalid, which as text ranks lowest',
-    catchers: ['vector', 'convergence'],
+    catchers: ['merges', 'vector', 'convergence'],
     seeds: 3,
     options: {
       nodes: 3,
