@@ -223,7 +223,10 @@ class Operators implements Actor {
 
   #later(action: () => void): void {
     this.#open++;
-    this.#world.schedule(this.#world.nowUs + AGAIN_US, () => {
+    // In a run of days, a fault can last for days too.
+    const { activeSecs, gossipIntervalMs } = this.#world.options;
+    const pauseUs = activeSecs > 0 ? Math.max(AGAIN_US, gossipIntervalMs * MS) : AGAIN_US;
+    this.#world.schedule(this.#world.nowUs + pauseUs, () => {
       this.#open--;
       action();
     });
