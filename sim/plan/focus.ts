@@ -19,6 +19,7 @@ const LIGHT: Swarm = { safetySecs: [300], clients: [2, 4], gossipIntervalMs: [10
 
 const MIXED: Focus = { name: 'mixed faults', swarm: {} };
 
+/** Clocks differ by more than the TTL, so GC has to wait for the slowest. */
 const GC: Focus = {
   name: 'tombstone GC',
   swarm: {
@@ -33,7 +34,9 @@ const GC: Focus = {
     ownershipTtlSecs: [5, 10],
     sweepIntervalMs: [5000],
     sweepCautionMs: [21_000],
-    crashesPerHour: [0, 6, 20],
+    skewMs: [0, 90_000, 90_000],
+    clockToleranceSecs: [604_800],
+    crashesPerHour: [6, 20, 20],
     absences: [1, 2, 3],
   },
 };
