@@ -5,8 +5,8 @@ tests:
   - name: a node that stays unready fires an alert, and one that is starting does not
     interval: 1m
     input_series:
-      - { series: 'akamu_ready{instance="stuck"}', values: '1x9 0x20 1x10' }
-      - { series: 'akamu_ready{instance="starting"}', values: '1x16 0x2 1x20' }
+      - { series: 'akamu_ready{instance="stuck"}', values: "1x9 0x20 1x10" }
+      - { series: 'akamu_ready{instance="starting"}', values: "1x16 0x2 1x20" }
     promql_expr_test:
       - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
         eval_time: 19m
@@ -16,13 +16,34 @@ tests:
   - name: failing validations fire an alert, even if none has ever succeeded
     interval: 1m
     input_series:
-      - { series: 'akamu_validations_total{instance="all",type="http-01",outcome="invalid"}', values: '0+5x90' }
-      - { series: 'akamu_validations_total{instance="most",type="http-01",outcome="invalid"}', values: '0+5x90' }
-      - { series: 'akamu_validations_total{instance="most",type="http-01",outcome="retry"}', values: '0+50x90' }
-      - { series: 'akamu_validations_total{instance="most",type="dns-01",outcome="valid"}', values: '0+4x90' }
-      - { series: 'akamu_validations_total{instance="some",type="http-01",outcome="invalid"}', values: '0+4x90' }
-      - { series: 'akamu_validations_total{instance="some",type="dns-01",outcome="valid"}', values: '0+5x90' }
-      - { series: 'akamu_validations_total{instance="idle",type="http-01",outcome="invalid"}', values: '3x90' }
+      - {
+          series: 'akamu_validations_total{instance="all",type="http-01",outcome="invalid"}',
+          values: "0+5x90",
+        }
+      - {
+          series: 'akamu_validations_total{instance="most",type="http-01",outcome="invalid"}',
+          values: "0+5x90",
+        }
+      - {
+          series: 'akamu_validations_total{instance="most",type="http-01",outcome="retry"}',
+          values: "0+50x90",
+        }
+      - {
+          series: 'akamu_validations_total{instance="most",type="dns-01",outcome="valid"}',
+          values: "0+4x90",
+        }
+      - {
+          series: 'akamu_validations_total{instance="some",type="http-01",outcome="invalid"}',
+          values: "0+4x90",
+        }
+      - {
+          series: 'akamu_validations_total{instance="some",type="dns-01",outcome="valid"}',
+          values: "0+5x90",
+        }
+      - {
+          series: 'akamu_validations_total{instance="idle",type="http-01",outcome="invalid"}',
+          values: "3x90",
+        }
     promql_expr_test:
       - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
         eval_time: 90m
@@ -33,9 +54,9 @@ tests:
   - name: the disk alert keeps firing once the disk is full, and ignores database servers
     interval: 1m
     input_series:
-      - { series: 'akamu_store_free_bytes{instance="full"}', values: '1000000000x60 0x140' }
-      - { series: 'akamu_store_free_bytes{instance="steady"}', values: '1000000000x200' }
-      - { series: 'akamu_store_free_bytes{instance="postgres"}', values: '0x200' }
+      - { series: 'akamu_store_free_bytes{instance="full"}', values: "1000000000x60 0x140" }
+      - { series: 'akamu_store_free_bytes{instance="steady"}', values: "1000000000x200" }
+      - { series: 'akamu_store_free_bytes{instance="postgres"}', values: "0x200" }
     promql_expr_test:
       - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
         eval_time: 180m
@@ -44,10 +65,16 @@ tests:
   - name: alerts about a peer clear when it is removed or replaced, which ends its series
     interval: 1m
     input_series:
-      - { series: 'akamu_gossip_peer_reachable{instance="a",peer="gone"}', values: '0x20 stale' }
-      - { series: 'akamu_gossip_peer_lag_events{instance="a",peer="gone"}', values: '5000x20 stale' }
-      - { series: 'akamu_gossip_peer_clock_skew_seconds{instance="a",peer="gone"}', values: '-60x20 stale' }
-      - { series: 'akamu_gossip_peer_reachable{instance="a",peer="b"}', values: '1x30' }
+      - { series: 'akamu_gossip_peer_reachable{instance="a",peer="gone"}', values: "0x20 stale" }
+      - {
+          series: 'akamu_gossip_peer_lag_events{instance="a",peer="gone"}',
+          values: "5000x20 stale",
+        }
+      - {
+          series: 'akamu_gossip_peer_clock_skew_seconds{instance="a",peer="gone"}',
+          values: "-60x20 stale",
+        }
+      - { series: 'akamu_gossip_peer_reachable{instance="a",peer="b"}', values: "1x30" }
     promql_expr_test:
       - expr: 'count by (alertname, peer) (ALERTS{alertstate="firing"})'
         eval_time: 20m
@@ -60,10 +87,17 @@ tests:
   - name: a lasting difference in settings fires an alert, and a rolling reload does not
     interval: 1m
     input_series:
-      - { series: 'akamu_gossip_peer_setting_differs{instance="a",peer="b",setting="base_url"}', values: '1x20 stale' }
-      - { series: 'akamu_gossip_peer_setting_differs{instance="a",peer="c",setting="base_url"}', values: '_x10 1x3 stale' }
+      - {
+          series: 'akamu_gossip_peer_setting_differs{instance="a",peer="b",setting="base_url"}',
+          values: "1x20 stale",
+        }
+      - {
+          series: 'akamu_gossip_peer_setting_differs{instance="a",peer="c",setting="base_url"}',
+          values: "_x10 1x3 stale",
+        }
     promql_expr_test:
       - expr: 'count by (alertname, peer, setting) (ALERTS{alertstate="firing"})'
         eval_time: 13m
-        exp_samples: [{ labels: '{alertname="AkamuSettingsDiffer",peer="b",setting="base_url"}', value: 1 }]
+        exp_samples:
+          [{ labels: '{alertname="AkamuSettingsDiffer",peer="b",setting="base_url"}', value: 1 }]
       - { expr: ALERTS, eval_time: 22m, exp_samples: [] }
