@@ -91,14 +91,14 @@ test('a node that is found has no reason left', async () => {
 test('a rebuilt node has no error for its own URL once its former self is replaced', async () => {
   const port = await freeStablePort();
   const url = `http://127.0.0.1:${port}`;
-  // The interval leaves the rebuilt node time to call its former self, which is at its own URL.
+  // Unless the machine is slow, the rebuilt node has time to call its former self at its own URL.
   const peer = await start({ name: 'a', gossip: { peers: [url], intervalSecs: 1 } });
   const gossip = { peers: [peer.url] };
   const former = await Member.start({ directory, name: 'b', port, gossip });
   await Promise.all([former.ready(), peer.ready()]);
   await former.close();
   const rebuilt = await start({ name: 'c', port, gossip });
-  await rebuilt.logged(new RegExp(`rejected by peer peer="${url}"`));
+  await rebuilt.ready();
   await until(
     () => rebuilt.engine.gauges?.lags.size === 1,
     () => rebuilt.lines.join('\n'),

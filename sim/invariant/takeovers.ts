@@ -56,7 +56,7 @@ export function takeovers(): Checker {
 }
 
 function start({ node, disk }: Observed<'start'>, world: WorldView): Process {
-  const process: Process = {
+  const watcher: Process = {
     leases: new Set(),
     work: new Map(),
     loads: new Set(),
@@ -65,57 +65,57 @@ function start({ node, disk }: Observed<'start'>, world: WorldView): Process {
     hasOverflowed: false,
     hasRescanned: false,
   };
-  for (const record of disk.records()) store(process, record, undefined, world);
-  return process;
+  for (const record of disk.records()) store(watcher, record, undefined, world);
+  return watcher;
 }
 
-function step(process: Process, seen: Observed<'step'>, world: WorldView): Finding | undefined {
+function step(watcher: Process, seen: Observed<'step'>, world: WorldView): Finding | undefined {
   // Single-node mode has no leases.
   if (world.options.nodes === 1) return undefined;
   const { node, now, input } = seen;
-  follow(process, seen, world);
+  follow(watcher, seen, world);
   if (input.kind !== 'tick' && input.kind !== 'loaded') return undefined;
-  for (const [key, watched] of process.work) {
-    if (lacksLog(process.policy, watched.record, now.wallMs)) {
+  for (const [key, watched] of watcher.work) {
+    if (lacksLog(watcher.policy, watched.record, now.wallMs)) {
       // The node tries again after every step.
       watched.nextMonoMs = now.monoMs + stepMs(world);
       watched.batchesLeft = undefined;
-    } else if (input.kind === 'tick') countBatch(process, watched, now.monoMs, world);
+    } else if (input.kind === 'tick') countBatch(watcher, watched, now.monoMs, world);
     // Any pending load may be the one that a takeover, or the scan after a start, is waiting for.
-    if (process.loads.size > 0) continue;
+    if (watcher.loads.size > 0) continue;
     watched.sinceMonoMs ??= now.monoMs;
     if (watched.batchesLeft !== 0) continue;
-    process.work.delete(key);
+    watcher.work.delete(key);
     if (!world.cluster.some(({ index }) => index === node)) continue;
     const { record, sinceMonoMs } = watched;
-    const end = `n${node} has not taken over ${recordText(record)} after seeing its lease unchanged for ${now.monoMs - sinceMonoMs} ms; the limit is ${limitMs(process, record, world)} ms`;
+    const end = `n${node} has not taken over ${recordText(record)} after seeing its lease unchanged for ${now.monoMs - sinceMonoMs} ms; the limit is ${limitMs(watcher, record, world)} ms`;
     return { promise: PROMISE, nodes: [node], ...about(world, record, end) };
   }
   return undefined;
 }
 
 function follow(
-  process: Process,
+  watcher: Process,
   { now, input, effects }: Observed<'step'>,
   world: WorldView,
 ): void {
-  if ('from' in input && typeof input.from === 'string') process.peers.add(input.from);
-  if (input.kind === 'loaded') process.loads.delete(input.load);
-  if (input.kind === 'configure') process.policy = input.policy;
+  if ('from' in input && typeof input.from === 'string') watcher.peers.add(input.from);
+  if (input.kind === 'loaded') watcher.loads.delete(input.load);
+  if (input.kind === 'configure') watcher.policy = input.policy;
   for (const effect of effects) {
     if (effect.kind === 'load') {
-      process.loads.add(effect.load);
+      watcher.loads.add(effect.load);
       const isScan = effect.selections.some(({ state }) => state === 'processing');
-      process.hasRescanned ||= isScan && process.hasOverflowed;
+      watcher.hasRescanned ||= isScan && watcher.hasOverflowed;
     }
     if (effect.kind !== 'persist') continue;
-    for (const record of effect.records) store(process, record, now.monoMs, world);
-    for (const key of effect.forget) forget(process, keyText(key));
+    for (const record of effect.records) store(watcher, record, now.monoMs, world);
+    for (const key of effect.forget) forget(watcher, keyText(key));
   }
 }
 
 function store(
-  process: Process,
+  watcher: Process,
   record: Record,
   monoMs: number | undefined,
   world: WorldView,
@@ -124,23 +124,23 @@ function store(
   if (!isWork && record.kind !== LEASE.name) return;
   const key = keyText(record);
   if (isWork && SCHEMA.stateOf(record) !== 'processing') {
-    forget(process, key);
+    forget(watcher, key);
     return;
   }
-  const isFull = process.leases.add(key).size > world.options.watchedLeases;
+  const isFull = watcher.leases.add(key).size > world.options.watchedLeases;
   if (isFull) {
-    process.hasOverflowed = true;
+    watcher.hasOverflowed = true;
     // The leases on the disk may not have been read yet, and there is no longer room for all.
-    for (const [other, { sinceMonoMs }] of process.work) {
-      if (sinceMonoMs === undefined) process.work.delete(other);
+    for (const [other, { sinceMonoMs }] of watcher.work) {
+      if (sinceMonoMs === undefined) watcher.work.delete(other);
     }
   }
-  const before = process.work.get(key);
+  const before = watcher.work.get(key);
   if (!isWork || (before !== undefined && hasSameLease(before.record, record))) return;
-  if (isFull || process.hasRescanned || leaseOf(record)?.epoch === Number.MAX_SAFE_INTEGER) {
-    process.work.delete(key);
+  if (isFull || watcher.hasRescanned || leaseOf(record)?.epoch === Number.MAX_SAFE_INTEGER) {
+    watcher.work.delete(key);
   } else {
-    process.work.set(key, { record, sinceMonoMs: monoMs, nextMonoMs: 0, batchesLeft: undefined });
+    watcher.work.set(key, { record, sinceMonoMs: monoMs, nextMonoMs: 0, batchesLeft: undefined });
   }
 }
 
@@ -150,11 +150,11 @@ function forget({ leases, work }: Process, key: string): void {
 }
 
 /** Counts a tick after the node's turn has come. Every other lease may be ahead in the queue. */
-function countBatch(process: Process, watched: Watched, monoMs: number, world: WorldView): void {
+function countBatch(watcher: Process, watched: Watched, monoMs: number, world: WorldView): void {
   const { record, sinceMonoMs, nextMonoMs } = watched;
   if (sinceMonoMs === undefined || monoMs < nextMonoMs) return;
-  if (monoMs < sinceMonoMs + limitMs(process, record, world)) return;
-  const batches = Math.ceil(process.leases.size / world.options.takeoversPerTick);
+  if (monoMs < sinceMonoMs + limitMs(watcher, record, world)) return;
+  const batches = Math.ceil(watcher.leases.size / world.options.takeoversPerTick);
   // A tick just after the last batch starts none, so allow one more when there are several.
   watched.batchesLeft = Math.max(0, (watched.batchesLeft ?? (batches > 1 ? batches + 1 : 1)) - 1);
   watched.nextMonoMs = monoMs + BATCH_PAUSE_MS;
