@@ -38,7 +38,7 @@ interface Watched {
   batchesLeft: number | undefined;
 }
 
-interface Process {
+interface Watcher {
   /** Everything that takes up room in the node's watch list. */
   readonly leases: Set<string>;
   readonly work: Map<string, Watched>;
@@ -55,8 +55,8 @@ export function takeovers(): Checker {
   return { name: 'takeovers', ...perProcess(start, step) };
 }
 
-function start({ node, disk }: Observed<'start'>, world: WorldView): Process {
-  const watcher: Process = {
+function start({ node, disk }: Observed<'start'>, world: WorldView): Watcher {
+  const watcher: Watcher = {
     leases: new Set(),
     work: new Map(),
     loads: new Set(),
@@ -69,7 +69,7 @@ function start({ node, disk }: Observed<'start'>, world: WorldView): Process {
   return watcher;
 }
 
-function step(watcher: Process, seen: Observed<'step'>, world: WorldView): Finding | undefined {
+function step(watcher: Watcher, seen: Observed<'step'>, world: WorldView): Finding | undefined {
   // Single-node mode has no leases.
   if (world.options.nodes === 1) return undefined;
   const { node, now, input } = seen;
@@ -95,7 +95,7 @@ function step(watcher: Process, seen: Observed<'step'>, world: WorldView): Findi
 }
 
 function follow(
-  watcher: Process,
+  watcher: Watcher,
   { now, input, effects }: Observed<'step'>,
   world: WorldView,
 ): void {
@@ -115,7 +115,7 @@ function follow(
 }
 
 function store(
-  watcher: Process,
+  watcher: Watcher,
   record: Record,
   monoMs: number | undefined,
   world: WorldView,
@@ -144,13 +144,13 @@ function store(
   }
 }
 
-function forget({ leases, work }: Process, key: string): void {
+function forget({ leases, work }: Watcher, key: string): void {
   leases.delete(key);
   work.delete(key);
 }
 
 /** Counts a tick after the node's turn has come. Every other lease may be ahead in the queue. */
-function countBatch(watcher: Process, watched: Watched, monoMs: number, world: WorldView): void {
+function countBatch(watcher: Watcher, watched: Watched, monoMs: number, world: WorldView): void {
   const { record, sinceMonoMs, nextMonoMs } = watched;
   if (sinceMonoMs === undefined || monoMs < nextMonoMs) return;
   if (monoMs < sinceMonoMs + limitMs(watcher, record, world)) return;
@@ -161,7 +161,7 @@ function countBatch(watcher: Process, watched: Watched, monoMs: number, world: W
 }
 
 /** How long the last-ranked candidate waits for a lease to change. */
-function limitMs({ peers }: Process, record: Record, world: WorldView): number {
+function limitMs({ peers }: Watcher, record: Record, world: WorldView): number {
   const { nodes, ownershipTtlSecs } = world.options;
   const rank = Math.max(peers.size, nodes - 1);
   if (leaseOf(record)?.released) return rank * RELEASED_STEP_MS;
