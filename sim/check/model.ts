@@ -139,9 +139,12 @@ function registration(
   model: ModelStore,
 ): readonly StatusText[] {
   const known = model.accountsOf(thumbprint!).map((id) => model.get('account', id)!);
-  const holder = known.find((account) => accountKey(account).thumbprint === thumbprint);
-  if (holder !== undefined) {
-    return accountStatusOf(model, holder) === 'valid' ? ['200'] : ['401 unauthorized'];
+  // In a partition, one account can change to a key while another registers with it.
+  const holders = known.filter((account) => accountKey(account).thumbprint === thumbprint);
+  if (holders.length > 0) {
+    return holders.map((one) =>
+      accountStatusOf(model, one) === 'valid' ? '200' : '401 unauthorized',
+    );
   }
   if (payload?.['onlyReturnExisting'] === true) return ['400 accountDoesNotExist'];
   if (known.length > 0) return ['403 unauthorized'];

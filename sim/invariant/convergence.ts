@@ -57,7 +57,8 @@ function isApart(a: NodeView, b: NodeView, world: WorldView): boolean {
     return (
       other === record ||
       world.schema.isTombstone(record) ||
-      (other === undefined ? mayBeSwept(record, world) : sameJson(record.fields, other.fields))
+      mayBeSwept(record, world) ||
+      (other !== undefined && sameJson(record.fields, other.fields))
     );
   };
   return (
@@ -96,7 +97,7 @@ function oneWay(
   for (const record of from.disk.records()) {
     const other = to.disk.get(record.kind, record.id);
     if (other === record) continue;
-    if (other === undefined && (world.schema.isTombstone(record) || mayBeSwept(record, world)))
+    if (mayBeSwept(record, world) || (other === undefined && world.schema.isTombstone(record)))
       continue;
     if (other !== undefined && mayDiffer(world, record, other)) continue;
     if (other === undefined || !sameJson(record.fields, other.fields)) return [record, other];

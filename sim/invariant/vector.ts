@@ -87,7 +87,8 @@ function uncovered(
     if (event === undefined) continue;
     const held = disk.get(event.kind, event.id);
     if (held === event) continue;
-    if (held === undefined && (isPurged(event) || mayBeSwept(event, world))) continue;
+    // A peer that has swept a record cannot send its last version, so an older one may remain here.
+    if (mayBeSwept(event, world) || (held === undefined && isPurged(event))) continue;
     if (
       held !== undefined &&
       lowered(world.schema, event.kind, event.fields, held.fields) === undefined
