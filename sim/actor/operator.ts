@@ -216,7 +216,10 @@ class Operators implements Actor {
     const { index } = world.cluster[at % world.cluster.length]!;
     this.#command(index, command, (reply) => {
       const status = reply?.kind === 'response' ? reply.response.status : 503;
-      if (status === 503) this.#later(() => this.#manage(at + 1, command));
+      // The server never reuses an ID, but a late retry would, once its tombstone is purged.
+      const { tombstoneTtlSecs, safetySecs } = world.options;
+      const mayRetry = command.kind !== 'create-operator' || tombstoneTtlSecs > safetySecs;
+      if (status === 503 && mayRetry) this.#later(() => this.#manage(at + 1, command));
       else if (status === 200) world.mark(`an operator was obeyed: ${command.kind}`, index);
     });
   }
