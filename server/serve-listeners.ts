@@ -144,7 +144,7 @@ function acmeServer(node: ServerNode, routes: Routes, tls: ListenerTls | undefin
 function acmeTls(node: ServerNode): ListenerTls {
   const { config, engine, log } = node;
   const source = identitySource(config, () => node.issuer(), engine.record);
-  const trust = clientTrust(config, () => config.ca.map(({ id }) => node.issuer(id)));
+  const trust = clientTrust(config, () => node.authorities.values());
   const isRevoked = (serial: string) => isWithdrawn(engine.operator(), serial);
   return new ListenerTls(config, source, log, trust, isRevoked);
 }

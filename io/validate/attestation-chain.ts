@@ -51,7 +51,7 @@ export function readChain(
   const above = others.filter((certificate) => isInTime(certificate, nowMs));
   const anchors = anchorsOf(roots).filter((certificate) => isInTime(certificate, nowMs));
   if (!isTrusted(leaf!, issuedUnder(anchors, above), anchors)) {
-    const issuer = leaf!.issuer?.replaceAll('\n', ', ') ?? 'nobody';
+    const issuer = leaf!.issuer?.replaceAll('\n', ', ') ?? 'an unnamed CA';
     refuse(`the device certificate, issued by "${issuer}", does not chain to a trusted root`);
   }
   return { x509: leaf!, extensions: extensionsOf(leaf!) };

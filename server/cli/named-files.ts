@@ -13,6 +13,7 @@ import { parseDatabaseUrl } from '../../io/config/setting/address.ts';
 import { SYSTEM_ROOTS } from '../../io/config/setting/database-url.ts';
 import { readCertificates, readPrivateKey } from '../../io/files/credentials.ts';
 import { FileError } from '../../io/files/operator-file.ts';
+import { readTrustAnchors } from '../../io/files/trust-anchors.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { Doubt } from '../ca/chain-doubts.ts';
 import { checkIssuing, readCertFile, readKeyFile } from '../ca/checks.ts';
@@ -150,7 +151,7 @@ function logChecks({ config }: LoadedConfig): Check[] {
 
 function certificatesCheck(path: Path, file: string): Check {
   const run = (): readonly Doubt[] => {
-    readCertificates(file);
+    readTrustAnchors(file);
     return [];
   };
   return { settings: [[path, file]], run };
@@ -161,9 +162,8 @@ function databaseCheck({ config }: LoadedConfig): Check[] {
   if (target === undefined || !('caFile' in target || 'certFile' in target)) return [];
   const { caFile, certFile, keyFile } = target;
   const run = (): readonly Doubt[] => {
-    for (const file of [caFile, certFile]) {
-      if (file !== undefined && file !== SYSTEM_ROOTS) readCertificates(file);
-    }
+    if (caFile !== undefined && caFile !== SYSTEM_ROOTS) readTrustAnchors(caFile);
+    if (certFile !== undefined) readCertificates(certFile);
     if (keyFile !== undefined) readPrivateKey(keyFile);
     return [];
   };

@@ -3,8 +3,8 @@
 // Never here: the request (admin-client.ts).
 
 import { hostname } from 'node:os';
-import { readCertificates } from '../../io/files/credentials.ts';
 import { readTextFile } from '../../io/files/operator-file.ts';
+import { readTlsTrust } from '../../io/files/trust-anchors.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { isLoopbackHost, ownAddresses } from '../../io/validate/own-addresses.ts';
 import { type Context, type OptionValues, textOption } from './command.ts';
@@ -32,7 +32,7 @@ export function remoteOf(values: OptionValues, env: Context['env']): Remote {
   return {
     ...(url !== undefined && { url }),
     ...(token !== undefined && { token: token.trim() }),
-    ...(root !== undefined && { root: readCertificates(root) }),
+    ...(root !== undefined && { root: readTlsTrust(root) }),
   };
 }
 

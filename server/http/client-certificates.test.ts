@@ -10,7 +10,7 @@ import * as assert from 'uvu/assert';
 import { readConfig } from '../../io/config/index.ts';
 import { toPem } from '../../io/files/pem.ts';
 import { createLog } from '../../io/log.ts';
-import { type CertificateAuthority, openCa } from '../ca/ca.ts';
+import { type OpenedCa, openCa } from '../ca/ca.ts';
 import { issueToOperator } from '../node/operator-certificate.ts';
 import type { TlsIdentity } from '../node/own-certificate.ts';
 import { generateCaKey } from '../x509/keys.ts';
@@ -27,7 +27,7 @@ const [own, others] = [caNamed('own'), caNamed('others')];
 const ofOwn = issueToOperator('client', own, NOW_MS);
 const ofOthers = issueToOperator('client', others, NOW_MS);
 
-function caNamed(name: string): CertificateAuthority {
+function caNamed(name: string): OpenedCa {
   // Each has a root in its folder.
   const folder = join(directory, name);
   const files = { keyFile: join(folder, 'key.pem'), certFile: join(folder, 'cert.pem') };
@@ -64,6 +64,7 @@ type Try = (identity?: TlsIdentity) => Promise<number | 'refused'>;
 async function withListener(
   keys: string,
   run: (attempt: Try, tls: ListenerTls, lines: readonly string[]) => Promise<void>,
+  ours: OpenedCa = own,
 ): Promise<void> {
   const text = `base_url = "https://localhost"\n[tls.client_auth]\n${keys}`;
   const read = readConfig(text, 'test');
@@ -71,7 +72,7 @@ async function withListener(
   const lines: string[] = [];
   const write = (line: string): unknown => lines.push(line);
   const log = createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write });
-  const trust = clientTrust(read.config, () => [own]);
+  const trust = clientTrust(read.config, () => [ours]);
   const tls = new ListenerTls(
     read.config,
     identitySource(read.config, () => own),
@@ -128,6 +129,16 @@ test('where one is required, nobody comes without', () => {
       /the client sent no certificate, but \[tls\.client_auth\] requires one/,
     );
   });
+});
+
+test('another CA under our root is not trusted, but both keys of a re-keyed CA are', async () => {
+  const sibling = { ...own, issuer: others.issuer };
+  await withListener('', async (attempt) => assert.is(await attempt(ofOwn), 'refused'), sibling);
+  const rekeyed = { ...own, heirs: [{ ...others, sinceMs: NOW_MS }] };
+  const both = async (attempt: Try): Promise<void> => {
+    assert.equal([await attempt(ofOwn), await attempt(ofOthers)], [200, 200]);
+  };
+  await withListener('', both, rekeyed);
 });
 
 test('the CAs in files count, also once the files have changed', () => {

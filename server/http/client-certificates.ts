@@ -2,27 +2,28 @@
 // are admitted. Invariant: a rejected connection never reaches the HTTP server, and an untrusted
 // certificate is rejected even if client certificates are optional.
 
+import { X509Certificate } from 'node:crypto';
 import type { Server } from 'node:http';
 import type { ServerOptions } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import type { Config } from '../../io/config/index.ts';
-import { readCertificates } from '../../io/files/credentials.ts';
+import { readTrustAnchors, tlsTrust } from '../../io/files/trust-anchors.ts';
 import type { Log } from '../../io/log.ts';
-import type { CertificateAuthority } from '../ca/ca.ts';
+import type { OpenedCa } from '../ca/ca.ts';
 import { Notices } from '../peer/peer-log.ts';
 
 /** TLS options for client authentication. `own`: our CAs. Throws if a CA file is unusable. */
 export function clientTrust(
   { tls: { clientAuth } }: Pick<Config, 'tls'>,
-  own: () => readonly Pick<CertificateAuthority, 'chainPem' | 'rootPem'>[],
+  own: () => Iterable<OpenedCa>,
 ): () => ServerOptions {
   if (clientAuth === undefined) return () => ({});
   const { caFiles } = clientAuth;
   return () => {
-    const ours = (): string[] => own().map(({ chainPem, rootPem = '' }) => chainPem + rootPem);
-    const ca = (caFiles.length === 0 ? ours() : caFiles.map(readCertificates)).join('\n');
-    // An intermediate may be listed without its root. `admitClients` does the rejecting.
-    return { requestCert: true, rejectUnauthorized: false, ca, allowPartialTrustChain: true };
+    const anchors =
+      caFiles.length === 0 ? [...own()].flatMap(issuersOf) : caFiles.flatMap(readTrustAnchors);
+    // `admitClients` does the rejecting.
+    return { requestCert: true, rejectUnauthorized: false, ca: tlsTrust(anchors) };
   };
 }
 
@@ -43,6 +44,11 @@ export function admitClients(server: Server, { tls }: Pick<Config, 'tls'>, log: 
     notices.say('warn', 'client certificate rejected', undefined, { from, reason });
     socket.destroy();
   });
+}
+
+/** The certificates that sign for a CA, before and after re-keying. Its root may have other CAs. */
+function issuersOf(ca: OpenedCa): readonly X509Certificate[] {
+  return [ca, ...ca.heirs].map(({ issuer }) => new X509Certificate(issuer.certificate.der));
 }
 
 function refusalOf(socket: TLSSocket, required: boolean): string | undefined {

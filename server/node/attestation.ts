@@ -9,15 +9,13 @@ import {
   type AttestationRoots,
 } from '../../core/contract/attestation.ts';
 import type { AttestationConfig } from '../../io/config/setting/config.ts';
-import { readCertificates } from '../../io/files/credentials.ts';
-import { fromPem } from '../../io/files/pem.ts';
+import { readTrustAnchors } from '../../io/files/trust-anchors.ts';
 
 /** Undefined if no roots are configured. Throws FileError. */
 export function attestationRoots(config: AttestationConfig): AttestationRoots | undefined {
   const rows = ATTESTATION_FORMATS.map((format) => {
-    const ders = rootFiles(config, format).flatMap((file) => fromPem(readCertificates(file)));
-    const certificates = ders.filter(({ label }) => label === 'CERTIFICATE');
-    return [format, certificates.map(({ der }) => Buffer.from(der).toString('base64'))] as const;
+    const anchors = rootFiles(config, format).flatMap(readTrustAnchors);
+    return [format, anchors.map(({ raw }) => raw.toString('base64'))] as const;
   });
   const trusted = rows.filter(([, roots]) => roots.length > 0);
   return trusted.length === 0 ? undefined : Object.fromEntries(trusted);

@@ -12,6 +12,7 @@ import {
 import { readCertificates, readPrivateKey } from '../../files/credentials.ts';
 import { FileError } from '../../files/operator-file.ts';
 import { systemRoots } from '../../files/system-roots.ts';
+import { readTlsTrust } from '../../files/trust-anchors.ts';
 import { StoreError } from '../store.ts';
 import type { Migration } from './schema.ts';
 import { ConnectionLost, ServerAway, type ServerOptions } from './session.ts';
@@ -126,7 +127,7 @@ function tlsSettings(server: DatabaseServer): TlsSettings | undefined {
     ...(isIP(host) === 0 && { servername: host }),
     ...(isNameChecked ? {} : { checkServerIdentity: () => undefined }),
     ...(caFile !== undefined && {
-      ca: caFile === SYSTEM_ROOTS ? systemRoots() : readCertificates(caFile),
+      ca: caFile === SYSTEM_ROOTS ? systemRoots() : readTlsTrust(caFile),
     }),
     ...(certFile !== undefined && { cert: readCertificates(certFile) }),
     ...(keyFile !== undefined && { key: readPrivateKey(keyFile) }),
