@@ -4,7 +4,8 @@
 // Detects: early takeovers, work started twice, late results that are accepted.
 // Misses: faulty clocks; a clock jump lets two nodes work at once, which only wastes work.
 // Allows: a lease version that the new holder had not seen; a lease whose epochs a Byzantine node
-// has exhausted, so that no node can hold it; a lease in this node's name received from a peer.
+// has exhausted, so that no node can hold it; a lease in this node's name received from a peer; a
+// claim by an earlier release that does not know the type of the challenge in progress.
 // Also reports the run's smallest gap between lease expiry, on the owner's clock, and takeover.
 
 import type { Effect } from '../../core/contract/effect.ts';
@@ -18,6 +19,7 @@ import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CommandAnswers, type Told } from '../check/command-answers.ts';
 import { recordsIn } from '../check/deltas.ts';
 import { about, recordText } from '../check/explanation.ts';
+import { asSeenBy } from '../release/release.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
 const PROMISE = 'nobody takes over work before its lease has lapsed';
@@ -83,11 +85,11 @@ export function leases(): Checker {
 
 /** A process sees the leases on its disk when it starts. */
 function knownAtStart({ node, disk }: Observed<'start'>, { nodes }: WorldView): Map<string, Known> {
-  const { boot } = nodes[node]!;
+  const { boot, release } = nodes[node]!;
   const sinceMonoMs = nodes[node]!.now().monoMs;
   const known = new Map<string, Known>();
   for (const record of disk.records()) {
-    const lease = leaseOn(record);
+    const lease = leaseOn(asSeenBy(release, record));
     if (lease === undefined) continue;
     known.set(keyText(record), { lease, sinceMonoMs, boot, isInherited: true });
   }
@@ -103,8 +105,9 @@ function follow(
   { node, now, input }: Observed<'step'>,
   record: Record,
 ): { readonly gapMs?: number; readonly finding?: Finding } | undefined {
+  const view = world.nodes[node]!;
   const key = keyText(record);
-  const lease = leaseOn(record);
+  const lease = leaseOn(asSeenBy(view.release, record));
   const before = known.get(key);
   if (lease === undefined) {
     known.delete(key);
@@ -113,7 +116,6 @@ function follow(
     const late = believed(world, node, now.monoMs, before, record);
     return late && { finding: late };
   }
-  const view = world.nodes[node]!;
   const { boot } = view;
   if (before !== undefined && LATTICES.lease.leq(lease, before.lease)) return undefined;
   known.set(key, { lease, sinceMonoMs: now.monoMs, boot });

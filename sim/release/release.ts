@@ -1,5 +1,6 @@
 // The earlier releases, and which node runs which of them at what time.
 
+import type { Record } from '../../core/crdt/record.ts';
 import { SECOND } from '../lib/clock.ts';
 import type { Options } from '../plan/options.ts';
 import type { Release } from './description.ts';
@@ -20,6 +21,14 @@ export function firstRelease(index: number, options: Options): Release | undefin
 /** Whether a checker must skip what a node does, because its release gave no such guarantee. */
 export function isExempt({ release }: { readonly release?: Release | undefined }, checker: string) {
   return release !== undefined && Object.hasOwn(release.exempt, checker);
+}
+
+/** A record without the fields that the handlers of a release cannot see. */
+export function asSeenBy(release: Release | undefined, record: Record): Record {
+  if (release === undefined) return record;
+  const known = release.kinds.find(({ name }) => name === record.kind)?.fields ?? {};
+  const fields = Object.entries(record.fields).filter(([name]) => Object.hasOwn(known, name));
+  return { ...record, fields: Object.fromEntries(fields) };
 }
 
 /** When a node is upgraded; infinite if that is not before the faults end. */
