@@ -3,6 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { claim, type Lease } from '../crdt/lattice.ts';
 import type { Record } from '../crdt/record.ts';
+import { LIMITS } from '../lib/limits.ts';
 import { type LeaseRequest, Leases, leaseOf, mayAct, mayTakeOver } from './leases.ts';
 
 const TTL_MS = 100_000;
@@ -13,8 +14,8 @@ const NODES = ['a', 'b', 'c', 'd', 'e'];
 
 const sha256 = (text: string): Uint8Array => createHash('sha256').update(text).digest();
 
-function leasesOf(node: string, maxWatched = 99): Leases {
-  return new Leases({ node, ttlMs: TTL_MS, stepMs: STEP_MS, sha256, maxWatched });
+function leasesOf(node: string): Leases {
+  return new Leases({ node, ttlMs: TTL_MS, stepMs: STEP_MS, sha256 });
 }
 
 const stamp = (ms: number, node: string): string => {
@@ -159,7 +160,7 @@ test('a lease of which nothing came is offered again, a step later', () => {
 });
 
 test('when a node with much work dies, it is taken over bit by bit', () => {
-  const leases = leasesOf('b', 9999);
+  const leases = leasesOf('b');
   for (let i = 0; i < 1000; i++) store(leases, order(`order-${i}`), 0);
   const taken = new Set<string>();
   for (let pass = 1; taken.size < 1000; pass++) {
@@ -170,13 +171,14 @@ test('when a node with much work dies, it is taken over bit by bit', () => {
   }
 });
 
-test('what finds no room is said to be missing, once', () => {
-  const leases = leasesOf('b', 2);
-  for (const id of ['x', 'y', 'z']) store(leases, order(id), 0);
-  assert.is(leases.size, 2);
+test('a lease beyond the watch limit causes one rescan', () => {
+  const leases = leasesOf('b');
+  const others = Array.from({ length: LIMITS.watchedLeases - 2 }, (_, i) => `other-${i}`);
+  for (const id of [...others, 'x', 'y', 'z']) store(leases, order(id), 0);
+  assert.is(leases.size, LIMITS.watchedLeases);
   assert.equal(leases.step(0, { kind: 'sweep' }), [{ kind: 'rescan' }]);
   assert.equal(leases.step(0, { kind: 'sweep' }), []);
-  store(leases, order('x', 'a', { status: 'valid' }), 10);
+  for (const id of [...others, 'x']) store(leases, order(id, 'a', { status: 'valid' }), 10);
   store(leases, order('z'), 20);
   assert.equal(leases.step(20, { kind: 'sweep' }), []);
   assert.equal(idsOf(leases, 20 + LAPSE_MS), ['y', 'z']);

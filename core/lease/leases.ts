@@ -85,7 +85,6 @@ export interface LeaseOptions {
   /** The wait for each candidate ranked before this node. Longer than a write takes to arrive. */
   readonly stepMs: number;
   readonly sha256: (text: string) => Uint8Array;
-  readonly maxWatched?: number;
 }
 
 interface Watched {
@@ -199,8 +198,7 @@ export class Leases {
     if (before !== undefined && isSame(before.lease, lease)) return;
     this.#drop(text);
     // An unwatched lease never expires, so its holder would neither renew it nor stop working.
-    const isFull = this.size >= (this.#options.maxWatched ?? LIMITS.watchedLeases);
-    if (isFull && !this.#isOwn(lease)) {
+    if (this.size >= LIMITS.watchedLeases && !this.#isOwn(lease)) {
       this.#hasOverflowed = true;
       return;
     }

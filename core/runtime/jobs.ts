@@ -102,9 +102,8 @@ function resumeJob<A extends App>({ kind, needs, prepare, run }: Work<A>): Job<A
     tx.need(rows.flatMap((row) => [keyOf(row), ...(needs?.(row) ?? [])]));
     prepare?.(tx, rows);
     for (const row of rows) {
-      // The row is as old as its load, and another node may have taken over since.
-      const record = tx.stored(keyOf(row));
-      if (record === undefined || tx.replica.schema.stateOf(record) !== ACTIVE) continue;
+      const record = stillActive(tx, row);
+      if (record === undefined) continue;
       const holder = leaseOf(record)?.node ?? nodeOf(record.dot.origin);
       if (tx.isSingleNode) run(tx, record);
       else if (holder === tx.node.options.node) {
@@ -124,9 +123,16 @@ function watchJob(kind: string): Job {
   return {
     run: (tx, page) =>
       forPage(tx, page, { kind, state: ACTIVE }, (rows) => {
-        for (const row of rows) watch(tx.node, row);
+        tx.need(rows.map(keyOf));
+        for (const row of rows) watch(tx.node, stillActive(tx, row));
       }),
   };
+}
+
+/** A row is as old as its load: since then the work may have finished or changed hands. */
+function stillActive(tx: Transaction, row: Record): Record | undefined {
+  const record = tx.stored(keyOf(row));
+  return record && tx.replica.schema.stateOf(record) === ACTIVE ? record : undefined;
 }
 
 function expiryJob(kind: string): Job {
