@@ -1,9 +1,10 @@
 // The text that `--hunt` prints. Lines fit 80 columns, unless a single word or path does not.
 
-import { wrap } from '../../io/printable.ts';
+import { shellWord, wrap } from '../../io/printable.ts';
 import { WIDTH } from '../../server/cli/layout.ts';
 import { MARKS } from '../check/marks.ts';
 import type { Seeds, Tally } from '../hunt/tally.ts';
+import { countText } from '../report/layout.ts';
 import { flagsText } from './arguments.ts';
 import type { Saved } from './hunt-scenarios.ts';
 import type { HuntSettings } from './hunt-settings.ts';
@@ -21,19 +22,19 @@ const RAREST_SHOWN = 10;
 export function openingLines(session: Session, settings: HuntSettings): readonly string[] {
   const { from, minutes, maxRuns, jobs, maxEvents } = settings;
   const limits = [
-    ...(Number.isFinite(minutes) ? [counted(minutes, 'minute')] : []),
-    ...(Number.isFinite(maxRuns) ? [counted(maxRuns, 'run')] : []),
+    ...(Number.isFinite(minutes) ? [countText(minutes, 'minute')] : []),
+    ...(Number.isFinite(maxRuns) ? [countText(maxRuns, 'run')] : []),
   ];
   const flags = flagsText(session.arguments);
   return [
-    ...indented(`Hunting from seed ${from} for ${limits.join(' or ')}, ${counted(jobs, 'job')}.`),
+    ...indented(`Hunting from seed ${from} for ${limits.join(' or ')}, ${countText(jobs, 'job')}.`),
     ...indented(`Runs are capped at ${maxEvents} events${flags && ` and use${flags}`}.`),
   ];
 }
 
 export function progressLine({ tally, elapsedMs }: Progress): string {
-  const probes = counted(tally.reached().length, 'probe');
-  return `${clockText(elapsedMs)}  ${counted(tally.runs, 'run')}, ${tally.failed} failed, ${probes}`;
+  const probes = countText(tally.reached().length, 'probe');
+  return `${clockText(elapsedMs)}  ${countText(tally.runs, 'run')}, ${tally.failed} failed, ${probes}`;
 }
 
 export function failureLines(seed: number, cause: string): readonly string[] {
@@ -46,7 +47,7 @@ export function summaryLines(session: Session, progress: Progress): readonly str
   const capped = tally.outcomes.get('capped');
   const sections = [
     [
-      `${isInterrupted ? 'Interrupted: ' : ''}${counted(tally.runs, 'run')} in ${clockText(elapsedMs)}`,
+      `${isInterrupted ? 'Interrupted: ' : ''}${countText(tally.runs, 'run')} in ${clockText(elapsedMs)}`,
       ...outcomes.map(([name, { count }]) => `  ${name.padEnd(18)}${String(count).padStart(8)}`),
     ],
     capped === undefined ? [] : cappedLines(capped),
@@ -107,7 +108,7 @@ function neverReachedLines(tally: Tally): readonly string[] {
   if (missed.length === 0) return ['Every probe was reached.'];
   if (tally.runs === 0) return [];
   return [
-    `${counted(missed.length, 'probe')} never reached:`,
+    `${countText(missed.length, 'probe')} never reached:`,
     ...missed.flatMap((name) => indented(name, 2)),
   ];
 }
@@ -139,16 +140,8 @@ function commandLines(command: string, last?: string): readonly string[] {
   return lines;
 }
 
-function shellWord(text: string): string {
-  return /^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
-}
-
 function seedsText({ count, first }: Seeds): string {
   return first.join(', ') + (count > first.length ? ` and ${count - first.length} more` : '');
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 function clockText(ms: number): string {
