@@ -164,7 +164,7 @@ function issue(
     );
     for (let order = 0; order < 10_000; order++) {
       const request = { ca: 'default', order: `o${order}`, identifiers, csr, notBeforeMs: NOW_MS };
-      const result = ca.issue(request);
+      const result = ca.issueOwn(request);
       if (!result.ok) throw new Error(result.detail);
       if (serial.test(result.certificate.serial)) return result.certificate;
     }

@@ -176,9 +176,12 @@ export class Host {
   }
 
   #issue({ request }: EffectOf<'issue'>, permission: ValidationResult): void {
-    try {
-      const result = permission.ok ? this.#ports.issue(request) : caaRejection(permission);
+    const done = (result: IssueAnswer): void => {
       this.submit({ kind: 'issued', order: request.order, csr: request.csr, result });
+    };
+    try {
+      if (permission.ok) this.#ports.issue(request, done);
+      else done(caaRejection(permission));
     } catch (error) {
       this.executor.fail(error);
     }

@@ -21,7 +21,7 @@ export interface HostPorts extends ExecutorPorts<Effect> {
   read(load: EffectOf<'load'>, done: (loaded: Loaded) => void): void;
   validate(request: ValidationRequest, done: (result: ValidationResult) => void): void;
   checkCaa(issue: EffectOf<'issue'>, done: (result: ValidationResult) => void): void;
-  issue(request: IssueRequest): IssueAnswer;
+  issue(request: IssueRequest, done: (result: IssueAnswer) => void): void;
   buildCrl(order: CrlOrder, done: (built: BuiltList) => void): void;
   signLog(order: LogOrder): SignedLog;
   /**

@@ -54,8 +54,7 @@ export interface Ports {
   readonly validate: (request: ValidationRequest) => Promise<ValidationResult>;
   /** Checks CAA records. */
   readonly permit: (questions: readonly CaaQuestion[]) => Promise<ValidationResult>;
-  /** Synchronous, because signing takes a fraction of a millisecond. */
-  readonly issue: (request: IssueRequest) => IssueAnswer;
+  readonly issue: (request: IssueRequest) => Promise<IssueAnswer>;
   readonly buildCrl: (order: CrlOrder) => Promise<BuiltList>;
   /** Undefined while this node keeps no issuance log. */
   readonly logKey?: () => LogKey | undefined;
@@ -177,7 +176,7 @@ export class Driver {
         if (caa.length === 0) done({ ok: true });
         else pass(ports.permit(caa), done);
       },
-      issue: ports.issue,
+      issue: (request, done) => pass(ports.issue(request), done),
       buildCrl: (order, done) => pass(ports.buildCrl(order), done),
       signLog: (order) => this.#logKey.sign(order),
       logFailed: (error) => {

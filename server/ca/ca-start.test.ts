@@ -52,7 +52,7 @@ test('several processes that start at once open one and the same CA', async () =
 });
 
 for (const keyType of ['ml-dsa-44', 'ml-dsa-65', 'ml-dsa-87'] as const) {
-  test(`RFC 9881: the chain of a CA with an ${keyType} key verifies`, () => {
+  test(`RFC 9881: the chain of a CA with an ${keyType} key verifies`, async () => {
     const ca = openCa(configure({ keyType }), door);
     const [issuing, root] = [ca.chainPem, ca.rootPem!].map((pem) =>
       parseCertificate(fromPem(pem)[0]!.der),
@@ -61,7 +61,7 @@ for (const keyType of ['ml-dsa-44', 'ml-dsa-65', 'ml-dsa-87'] as const) {
     const key = generateCaKey(keyType, random);
     const csr = toBase64Url(makeCsr({ key, names: identifiers }));
     const request = { ca: ca.id, order: 'o', identifiers, csr, notBeforeMs: NOW_MS };
-    const result = ca.issue(request);
+    const result = await ca.issue(request);
     assert.ok(result.ok, result.ok ? '' : result.detail);
     const leaf = parseCertificate(Buffer.from(result.certificate.der, 'base64'));
     const scheme = { 'ml-dsa-44': ml_dsa44, 'ml-dsa-65': ml_dsa65, 'ml-dsa-87': ml_dsa87 }[keyType];

@@ -101,7 +101,7 @@ function issue(ca: CertificateAuthority): X509Certificate {
   const identifiers = [{ type: 'dns', value: 'a.test' } as const];
   const csr = toBase64Url(makeCsr({ key: csrKey, names: identifiers }));
   const request = { ca: ca.id, order: 'o', identifiers, csr, notBeforeMs: NOW_MS };
-  const result = ca.issue(request);
+  const result = ca.issueOwn(request);
   assert.ok(result.ok, result.ok ? '' : result.detail);
   return new X509Certificate(Buffer.from(result.certificate.der, 'base64'));
 }
@@ -360,21 +360,18 @@ test('a file that cannot be read is not taken for one that is missing', () => {
   chmodSync(config.certFile, 0o600);
 });
 
-test('CRLs and secrets come from the issuing key', () => {
+test('CRLs and secrets come from the issuing key', async () => {
   const ca = openCa(configure(), door);
   const times = { number: 1, thisUpdateMs: NOW_MS, nextUpdateMs: NOW_MS + DAY_MS, revoked: [] };
-  assert.ok(ca.crl(times).length > 100);
+  assert.ok((await ca.crl(times)).length > 100);
   assert.is(ca.deriveSecret('cluster').length, 32);
   assert.not.equal(ca.deriveSecret('cluster'), ca.deriveSecret('certificate serial numbers'));
 });
 
-test('a request for another CA is our own mistake', () => {
+test('a request for another CA is our own mistake', async () => {
   const ca = openCa(configure(), door);
   const request = { ca: 'other', order: 'o', identifiers: [], csr: '', notBeforeMs: NOW_MS };
-  assert.throws(
-    () => ca.issue(request),
-    (error: unknown) => error instanceof AssertionFailure,
-  );
+  assert.instance(await ca.issue(request).catch((error: unknown) => error), AssertionFailure);
 });
 
 test('addresses of the configuration are in the leaf', () => {

@@ -1,5 +1,5 @@
 // An opened certificate authority: issues leaf certificates, signs CRLs and derives secrets.
-// Invariant: once open, it needs no file, clock or network.
+// Invariant: once open, it needs no file or clock, only its signer.
 
 import { hash } from 'node:crypto';
 import type { IssueRequest, IssueResult } from '../../core/contract/issuance.ts';
@@ -7,7 +7,7 @@ import { constraintAgainst } from '../../core/contract/name-constraints.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { toPem } from '../../io/files/pem.ts';
 import type { Certificate } from '../x509/certificate.ts';
-import { buildCrl, type CrlContent } from '../x509/crl.ts';
+import { buildCrlAsync, type CrlContent } from '../x509/crl.ts';
 import type { RevocationList } from '../x509/crl-reader.ts';
 import type { Issuer } from '../x509/issuer.ts';
 import { type CaKeyType, deriveSecret } from '../x509/keys.ts';
@@ -16,7 +16,7 @@ import type { Doubt } from './chain-doubts.ts';
 import { type ChainLimits, chainLimits } from './chain-limits.ts';
 import type { CaConfig } from './config.ts';
 import { openCaFiles } from './files.ts';
-import { issueLeaf } from './issue.ts';
+import { issueLeaf, issueLeafAsync } from './issue.ts';
 import { LEAF_PURPOSES, type LeafPolicy } from './leaf-policy.ts';
 import { keyIdsOf } from './lineage.ts';
 import type { CaDoor, CaFiles } from './maker.ts';
@@ -48,12 +48,12 @@ export interface CertificateAuthority {
   readonly limits: ChainLimits;
   /** Reasons why clients may reject certificates issued at this time. */
   doubts(nowMs: number): readonly Doubt[];
-  /** Issues a certificate for an order. Errors are returned, not thrown. */
-  issue(request: IssueRequest): IssueResult;
+  /** Issues a certificate for an order. Rejects only with SignerUnavailable. */
+  issue(request: IssueRequest): Promise<IssueResult>;
   /** For our own listeners, which need a certificate even if it violates `limits`. */
   issueOwn(request: IssueRequest): IssueResult;
-  /** A signed revocation list, DER. */
-  crl(content: CrlContent): Uint8Array;
+  /** A signed CRL, DER. Rejects with SignerUnavailable. */
+  crl(content: CrlContent): Promise<Uint8Array>;
   /** A 32-byte secret for one purpose, identical on every node that has this CA key. */
   deriveSecret(label: string): Uint8Array;
 }
@@ -108,14 +108,14 @@ export function authorityOf(config: CaConfig, files: CaFiles): CertificateAuthor
     rootExpiresMs: top.notAfterMs,
     limits,
     doubts: files.doubts ?? (() => []),
-    issue: (request) => {
+    issue: async (request) => {
       assert(request.ca === config.id, `CA ${config.id} was asked to issue for CA ${request.ca}`);
       const detail = beyondLimits(limits, request);
       if (detail !== undefined) return { ok: false, problem: 'rejectedIdentifier', detail };
-      return issueLeaf(authority, request);
+      return issueLeafAsync(authority, request);
     },
     issueOwn: (request) => issueLeaf(authority, request),
-    crl: (content) => buildCrl({ ...content, issuer }),
+    crl: (content) => buildCrlAsync({ ...content, issuer }),
     deriveSecret: (label) => deriveSecret(issuer.key, label),
   };
 }

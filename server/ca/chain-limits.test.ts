@@ -66,7 +66,7 @@ function imported(name: string, extensions: string): CertificateAuthority {
   return openCa({ id: name, ...files, ...fixed, validityDays: 90 }, { nowMs, random });
 }
 
-function issue(ca: CertificateAuthority, identifiers: readonly Identifier[]): IssueResult {
+function issue(ca: CertificateAuthority, identifiers: readonly Identifier[]): Promise<IssueResult> {
   const csr = toBase64Url(makeCsr({ key: leafKey, names: identifiers }));
   return ca.issue({ ca: ca.id, order: 'o', identifiers, csr, notBeforeMs: nowMs });
 }
@@ -80,17 +80,17 @@ function passes(ca: CertificateAuthority, result: IssueResult): void {
   succeeds('verify', '-purpose', 'sslserver', ...trust, path('leaf.pem'));
 }
 
-test('RFC 5280 §4.2.1.10: a CA for one domain and network certifies these, and nothing else', () => {
+test('RFC 5280 §4.2.1.10: a CA for one domain and network certifies these, and nothing else', async () => {
   const permitted = 'permitted;DNS:corp.test,permitted;IP:10.0.0.0/255.0.0.0';
   const excluded = 'excluded;DNS:lab.corp.test,excluded;IP:10.9.0.0/255.255.0.0';
   const ca = imported('names', `nameConstraints=critical,${permitted},${excluded}\n`);
   passes(
     ca,
-    issue(ca, [dns('*.www.corp.test'), dns('corp.test'), { type: 'ip', value: '10.1.2.3' }]),
+    await issue(ca, [dns('*.www.corp.test'), dns('corp.test'), { type: 'ip', value: '10.1.2.3' }]),
   );
   const beyond = [dns('www.example.org'), dns('*.corp.test'), dns('a.lab.corp.test')];
   for (const name of [...beyond, { type: 'ip', value: '10.9.0.1' } as const]) {
-    const result = issue(ca, [name]);
+    const result = await issue(ca, [name]);
     assert.is(result.ok ? 'issued' : result.problem, 'rejectedIdentifier', name.value);
   }
   assert.ok(
@@ -101,15 +101,15 @@ test('RFC 5280 §4.2.1.10: a CA for one domain and network certifies these, and 
   );
 });
 
-test('RFC 5280 §4.2.1.10: where subjects are limited, the certificate has none', () => {
+test('RFC 5280 §4.2.1.10: where subjects are limited, the certificate has none', async () => {
   const section = '[subject]\nO=Corp\n';
   const ca = imported('subjects', `nameConstraints=critical,permitted;dirName:subject\n${section}`);
-  passes(ca, issue(ca, [dns('a.test')]));
+  passes(ca, await issue(ca, [dns('a.test')]));
 });
 
-test('RFC 5280 §4.2.1.12: a certificate is for what all above it are for', () => {
+test('RFC 5280 §4.2.1.12: a certificate is for what all above it are for', async () => {
   const ca = imported('servers', 'extendedKeyUsage=serverAuth\n');
-  const result = issue(ca, [dns('a.test')]);
+  const result = await issue(ca, [dns('a.test')]);
   passes(ca, result);
   const text = openssl(
     'x509',

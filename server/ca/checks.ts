@@ -12,12 +12,18 @@ import { KEY_USAGE } from '../x509/extensions.ts';
 import { type Issuer, makeIssuer } from '../x509/issuer.ts';
 import { type CaKey, readCaKey } from '../x509/keys.ts';
 import { attempt } from '../x509/refusal.ts';
-import { CaError } from './config.ts';
+import type { Signer } from '../x509/signer.ts';
+import { CaError, type KeyAccess } from './config.ts';
 
 /** The certificates in file order, and the file's text as plain PEM. */
 export interface CertFile {
   readonly certificates: readonly Certificate[];
   readonly pem: string;
+}
+
+/** Opens a CA's key from its setting; undefined if there is no such key. Throws CaError. */
+export function openKey(label: string, location: string, _access: KeyAccess): Signer | undefined {
+  return readKeyFile(label, location);
 }
 
 /** Reads a key; undefined if the file does not exist. `label` names the setting. */
@@ -56,7 +62,7 @@ function plainPem(label: string, read: () => string): string | undefined {
 
 /** Pairs a key with whichever of the certificates matches it. */
 export function issuerOf(
-  key: CaKey,
+  key: Signer,
   certificates: readonly Certificate[],
   keyPath: string,
   certPath: string,

@@ -5,8 +5,14 @@ import { dirname, join } from 'node:path';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { CaKeyType } from '../x509/keys.ts';
 
+/** What it takes to open a protected key. */
+export interface KeyAccess {
+  readonly keyPasswordFile?: string | undefined;
+  readonly requireEncryptedKey?: boolean | undefined;
+}
+
 /** One `[[ca]]` entry. */
-export interface CaConfig {
+export interface CaConfig extends KeyAccess {
   readonly id: string;
   /** PEM of the issuing key. */
   readonly keyFile: string;
@@ -33,7 +39,7 @@ export interface CaConfig {
   readonly heirAddresses?: (id: string) => Pick<CaConfig, 'crlUrl' | 'issuerUrl'>;
 }
 
-export interface CaPaths {
+export interface CaPaths extends KeyAccess {
   readonly key: string;
   readonly cert: string;
   readonly rootKey: string;
@@ -46,13 +52,15 @@ export class CaError extends OperatorError {
 }
 
 export function caPaths(
-  config: Pick<CaConfig, 'keyFile' | 'certFile' | 'rootKeyFile' | 'rootCertFile'>,
+  config: Pick<CaConfig, 'keyFile' | 'certFile' | 'rootKeyFile' | 'rootCertFile'> & KeyAccess,
 ): CaPaths {
   return {
     key: config.keyFile,
     cert: config.certFile,
     rootKey: config.rootKeyFile ?? join(dirname(config.keyFile), 'root-key.pem'),
     rootCert: config.rootCertFile ?? rootBeside(config.certFile),
+    keyPasswordFile: config.keyPasswordFile,
+    requireEncryptedKey: config.requireEncryptedKey,
   };
 }
 

@@ -3,8 +3,8 @@
 // for another CA's.
 
 import { makeIssuer } from '../x509/issuer.ts';
-import type { CaKey } from '../x509/keys.ts';
 import { attempt } from '../x509/refusal.ts';
+import type { Signer } from '../x509/signer.ts';
 import { findChain } from './chain.ts';
 import {
   belongsTogether,
@@ -12,8 +12,8 @@ import {
   certificatesIn,
   checkIssuing,
   issuerOf,
+  openKey,
   readCertFile,
-  readKeyFile,
 } from './checks.ts';
 import { type CaConfig, CaError, type CaPaths, caPaths } from './config.ts';
 import { pendingPath, readIfPresent, settle } from './durable-files.ts';
@@ -57,7 +57,7 @@ function openOrCreate(config: CaConfig, paths: CaPaths, door: CaDoor): Successio
 
 /** Loads the CA; undefined if neither key nor certificate exists. */
 export function loadIfPresent(paths: CaPaths): CaFiles | undefined {
-  const key = readKeyFile('key_file', paths.key);
+  const key = openKey('key_file', paths.key, paths);
   const settled = readCertFile('cert_file', paths.cert);
   const cert = settled ?? (key && pendingCert(paths, key));
   if (key !== undefined && cert !== undefined) {
@@ -80,7 +80,7 @@ export function loadIfPresent(paths: CaPaths): CaFiles | undefined {
 }
 
 /** Recovers from a start that was interrupted just before its final rename. */
-function pendingCert(paths: CaPaths, key: CaKey): CertFile | undefined {
+function pendingCert(paths: CaPaths, key: Signer): CertFile | undefined {
   const pem = readIfPresent(pendingPath(paths.cert));
   // If it is gone, the process that was creating this CA has just finished.
   if (pem === undefined) return readCertFile('cert_file', paths.cert);
@@ -91,7 +91,7 @@ function pendingCert(paths: CaPaths, key: CaKey): CertFile | undefined {
   return { certificates: reading.ok ? reading.value : [], pem };
 }
 
-function loadCa(paths: CaPaths, key: CaKey, { certificates, pem }: CertFile): CaFiles {
+function loadCa(paths: CaPaths, key: Signer, { certificates, pem }: CertFile): CaFiles {
   const issuer = issuerOf(key, certificates, paths.key, paths.cert);
   const issuing = certificates.find(({ der }) => der === issuer.certificate.der)!;
   const besides = readCertFile('root certificate file', paths.rootCert)?.certificates ?? [];

@@ -8,9 +8,14 @@ import type { IssueRequest, IssueResult } from '../../core/contract/issuance.ts'
 import { canonical } from '../../core/crdt/canonical.ts';
 import { fromBase64Url, toHex } from '../../core/lib/bytes.ts';
 import { errorMessage } from '../../core/lib/errors.ts';
-import { type CertificatePlan, signCertificate } from '../x509/certificate.ts';
+import {
+  type CertificatePlan,
+  signCertificate,
+  signCertificateAsync,
+} from '../x509/certificate.ts';
 import { type Csr, readFullCsr } from '../x509/csr.ts';
 import type { Issuer } from '../x509/issuer.ts';
+import { SignerUnavailable } from '../x509/signer.ts';
 import { type LeafPolicy, leafKeyUsages, termsForMail, validityMsOf } from './leaf-policy.ts';
 import { lintLeaf } from './lint.ts';
 import { leafSerial, leafValidity, planLeaf } from './profile.ts';
@@ -41,6 +46,22 @@ export interface PlannedLeaf {
  */
 export function issueLeaf(authority: LeafAuthority, request: IssueRequest): IssueResult {
   return orRefused(() => issue(authority, request));
+}
+
+/** Like `issueLeaf`, but does not block, and rejects with SignerUnavailable if the key is. */
+export async function issueLeafAsync(
+  authority: LeafAuthority,
+  request: IssueRequest,
+): Promise<IssueResult> {
+  try {
+    const planned = planCertificate(authority, request);
+    if (!planned.ok) return planned;
+    const der = await signCertificateAsync(planned.plan, authority.issuer.key);
+    return checked(planned, der, authority.issuer, request);
+  } catch (error) {
+    if (error instanceof SignerUnavailable) throw error;
+    return refused('serverInternal', errorMessage(error));
+  }
 }
 
 /** Turns exceptions into rejections. */

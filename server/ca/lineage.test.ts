@@ -8,13 +8,15 @@ import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../core/lib/time.ts';
 import { toPem } from '../../io/files/pem.ts';
 import { signCertificate } from '../x509/certificate.ts';
-import { type Issuer, makeIssuer } from '../x509/issuer.ts';
+import { type Issuer as AnyIssuer, makeIssuer } from '../x509/issuer.ts';
 import { type CaKey, generateCaKey } from '../x509/keys.ts';
 import { encodeName } from '../x509/name.ts';
 import { type CertificateAuthority, openCa } from './ca.ts';
 import { type CaConfig, CaError } from './config.ts';
 import type { Lineage } from './lineage.ts';
 import { planIntermediate, planRoot } from './profile.ts';
+
+type Issuer = AnyIssuer<CaKey>;
 
 const NOW_MS = Date.UTC(2026, 8, 1);
 const random = (length: number): Uint8Array => crypto.getRandomValues(new Uint8Array(length));

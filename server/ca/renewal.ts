@@ -88,7 +88,8 @@ export function signIssuer(
   hasNewKey: boolean,
 ): { readonly pem: string; readonly key?: string; readonly notAfterMs: number } {
   const { issuer } = whole.files;
-  const key = hasNewKey ? generateCaKey(config.keyType, door.random) : issuer.key;
+  const newKey = hasNewKey ? generateCaKey(config.keyType, door.random) : undefined;
+  const key = newKey ?? issuer.key;
   // Pending orders may have an earlier notBefore, which a renewed certificate must cover.
   const startMs = hasNewKey ? door.nowMs - CLOCK_GRACE_MS : issuer.certificate.notBeforeMs;
   const parts = {
@@ -101,7 +102,7 @@ export function signIssuer(
   const plan = planIntermediate(parts, root, rootAddresses(config));
   return {
     pem: toPem('CERTIFICATE', signCertificate(plan, root.key)),
-    ...(hasNewKey && { key: sealKey(issuer.key, key) }),
+    ...(newKey && { key: sealKey(issuer.key, newKey) }),
     notAfterMs: plan.notAfterMs,
   };
 }

@@ -2,12 +2,12 @@
 // from the CA key and the current week, so all nodes have the same ones and nothing needs to be
 // stored, replicated or renewed. They cannot be revoked (id-pkix-ocsp-nocheck), but they are
 // short-lived, which limits the damage of a theft. If its chain does not allow a delegated
-// responder, the CA signs responses itself.
+// responder, the CA signs responses itself. For a CA key in a token, each node generates its own
+// responder key, so that nothing outside the token predicts next week's.
 // Invariant: a response expires before its signer's certificate.
 
-import { createHmac } from 'node:crypto';
+import { createHmac, randomBytes } from 'node:crypto';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
-import { bitString, sequence } from '../../io/crypto/der.ts';
 import { encodeTbs } from '../x509/certificate.ts';
 import { keyOfSecret, signAlike } from '../x509/derived-key.ts';
 import {
@@ -19,9 +19,10 @@ import {
   subjectKeyIdentifier,
 } from '../x509/extensions.ts';
 import { type Issuer, keyIdOf } from '../x509/issuer.ts';
-import { deriveSecret } from '../x509/keys.ts';
+import { isInMemory } from '../x509/keys.ts';
 import { encodeName } from '../x509/name.ts';
 import type { OcspSigner } from '../x509/ocsp-response.ts';
+import { deriveSecret, type Signer, withSignature } from '../x509/signer.ts';
 import type { ChainLimits } from './chain-limits.ts';
 import { positiveSerial } from './profile.ts';
 
@@ -37,30 +38,37 @@ export interface Responder extends OcspSigner {
   readonly untilMs: number;
 }
 
-/** The responder for a given time. */
-export function responderAt(issuer: Issuer, limits: ChainLimits, nowMs: number): Responder {
+/** The responder for a given time. Rejects with SignerUnavailable. */
+export async function responderAt(
+  issuer: Issuer,
+  limits: ChainLimits,
+  nowMs: number,
+): Promise<Responder> {
   const week = Math.floor(nowMs / WEEK_MS);
   const isOwn = !limits.allowsPurpose('ocspSigning') || !limits.hasFreeSubject;
-  const key = isOwn
-    ? issuer.key
-    : keyOfSecret(issuer.key.type, deriveSecret(issuer.key, `ocsp responder ${week}`));
+  const key = isOwn ? issuer.key : responderKey(issuer.key, week);
   const { publicKey, signatureAlgorithm } = key;
   return {
     publicKey,
     signatureAlgorithm,
     sign: (message) => signAlike(key, message),
-    signOnce: key.sign,
-    certificate: isOwn ? undefined : certificateOf(issuer, week, publicKey),
+    signOnce: key.signAsync,
+    certificate: isOwn ? undefined : await certificateOf(issuer, week, publicKey),
     sinceMs: week * WEEK_MS,
     untilMs: (week + 1) * WEEK_MS,
   };
 }
 
-function certificateOf(
+function responderKey(key: Signer, week: number): Signer {
+  const secret = isInMemory(key) ? deriveSecret(key, `ocsp responder ${week}`) : randomBytes(32);
+  return keyOfSecret(key.type, secret);
+}
+
+async function certificateOf(
   issuer: Issuer,
   week: number,
   publicKey: OcspSigner['publicKey'],
-): Uint8Array {
+): Promise<Uint8Array> {
   const { key, certificate } = issuer;
   const name = `ocsp responder ${week} ${publicKey.spkiHash}`;
   const tag = createHmac('sha256', deriveSecret(key, 'certificate serial numbers')).update(name);
@@ -82,5 +90,5 @@ function certificateOf(
     ],
   };
   const tbs = encodeTbs(plan, key.signatureAlgorithm);
-  return sequence(tbs, key.signatureAlgorithm, bitString(signAlike(key, tbs)));
+  return withSignature(tbs, key, await signAlike(key, tbs));
 }

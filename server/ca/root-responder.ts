@@ -6,13 +6,13 @@ import { equalBytes } from '../../core/lib/bytes.ts';
 import { fromPem } from '../../io/files/pem.ts';
 import { type Certificate, parseCertificate } from '../x509/certificate.ts';
 import { makeIssuer } from '../x509/issuer.ts';
-import type { CaKey } from '../x509/keys.ts';
 import type { Standing } from '../x509/ocsp-response.ts';
 import { type PublicKey, readPublicKey } from '../x509/public-key.ts';
+import type { Signer } from '../x509/signer.ts';
 import type { OpenedCa } from './ca.ts';
 import { isSelfIssued, isSignedBy } from './chain.ts';
 import { chainLimits } from './chain-limits.ts';
-import { readKeyFile } from './checks.ts';
+import { openKey } from './checks.ts';
 import { CaError } from './config.ts';
 import { type Responder, responderAt } from './responder.ts';
 
@@ -24,7 +24,7 @@ export interface RootAuthority {
   /** The status of the known certificates that it issued, by serial number. */
   readonly standings: ReadonlyMap<string, Standing>;
   /** Undefined if the root key is unavailable or the root cannot delegate to a responder. */
-  readonly responderAt: (nowMs: number) => Responder | undefined;
+  readonly responderAt: (nowMs: number) => Promise<Responder | undefined>;
 }
 
 /** How long to wait before looking for a missing key again. */
@@ -53,11 +53,11 @@ export function rootAbove(
   let retryMs = Number.NEGATIVE_INFINITY;
   return {
     ...{ id, certificate, publicKey: key.value, standings },
-    responderAt: (nowMs) => {
+    responderAt: async (nowMs) => {
       if (performance.now() < retryMs) return undefined;
       const root = keyIn(keyFile, certificate);
       const limits = chainLimits([certificate]);
-      const next = root && responderAt(makeIssuer(root, certificate.der), limits, nowMs);
+      const next = root && (await responderAt(makeIssuer(root, certificate.der), limits, nowMs));
       // A responder without a certificate would be the root itself.
       if (next?.certificate !== undefined) return next;
       retryMs = performance.now() + RETRY_MS;
@@ -66,9 +66,9 @@ export function rootAbove(
   };
 }
 
-function keyIn(file: string, { spki }: Certificate): CaKey | undefined {
+function keyIn(file: string, { spki }: Certificate): Signer | undefined {
   try {
-    const key = readKeyFile('root key file', file);
+    const key = openKey('root key file', file, {});
     return key && equalBytes(key.publicKey.spki, spki) ? key : undefined;
   } catch (error) {
     if (error instanceof CaError) return undefined;

@@ -12,6 +12,7 @@ import type { Certificate } from '../x509/certificate.ts';
 import { type Issuer, makeIssuer } from '../x509/issuer.ts';
 import { type CaKey, deriveSecret, readCaKey } from '../x509/keys.ts';
 import { attempt } from '../x509/refusal.ts';
+import type { Signer } from '../x509/signer.ts';
 import { isSelfIssued, isSignedBy } from './chain.ts';
 import { chainDoubts, type Doubt } from './chain-doubts.ts';
 import { belongsTogether, certificatesIn } from './checks.ts';
@@ -54,7 +55,7 @@ export function succession(files: CaFiles, later: readonly LaterFile[]): Success
 }
 
 /** Encrypts a successor's key for a replicated record; every node can decrypt it. */
-export function sealKey(first: CaKey, key: CaKey): string {
+export function sealKey(first: Signer, key: CaKey): string {
   const secret = deriveSecret(first, SECRET);
   return toBase64Url(seal(secret, contextOf(key.publicKey.spkiHash), toUtf8(key.toPem())));
 }
@@ -94,7 +95,7 @@ function renewal(issuer: Issuer, certificate: Certificate): Issuer | undefined {
   return certificate.notAfterMs > issuer.certificate.notAfterMs ? next : issuer;
 }
 
-function openedKey(first: CaKey, { spki }: Certificate, sealed: string): CaKey | undefined {
+function openedKey(first: Signer, { spki }: Certificate, sealed: string): CaKey | undefined {
   const bytes = fromBase64Url(sealed);
   const context = contextOf(hash('sha256', spki, 'base64url'));
   const pem = bytes && unseal(deriveSecret(first, SECRET), context, bytes);

@@ -22,6 +22,7 @@ import {
 import { implausible } from '../host/build-date.ts';
 import { plainConfig } from '../node/authorities.ts';
 import type { Issuer } from '../x509/issuer.ts';
+import { isInMemory } from '../x509/keys.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
 import { reasonOf, serialOf } from './ca-commands.ts';
 import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
@@ -91,7 +92,7 @@ function requireHeirs({ crlUrl, heirAddresses }: PlainCaConfig, isDown: boolean)
 function writeFiles(plain: PlainCaConfig, ceremony: Ceremony, pem: string, list: string): string {
   const { cert, key } = caPaths(plain);
   const { issuer, above } = ceremony.whole.files;
-  const kept = key === cert ? issuer.key.toPem() : '';
+  const kept = key === cert && isInMemory(issuer.key) ? issuer.key.toPem() : '';
   const rest = above.map(({ der }) => toPem('CERTIFICATE', der));
   replaceFile(cert, [kept, pem, ...rest, list].join(''));
   return cert;

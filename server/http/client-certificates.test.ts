@@ -46,7 +46,7 @@ function caNamed(name: string): OpenedCa {
 function ofServer(): TlsIdentity {
   const names = [{ type: 'dns', value: 'a.test' }] as const;
   const key = generateCaKey('ec:P-256', (length) => new Uint8Array(randomBytes(length)));
-  const result = own.issue({
+  const result = own.issueOwn({
     ...{ ca: 'default', order: 'o', identifiers: names, notBeforeMs: NOW_MS },
     csr: Buffer.from(makeCsr({ key, names })).toString('base64url'),
     terms: {

@@ -50,7 +50,7 @@ export function openLogCa(config: CaConfig, key: CaKey, anchorPem: string): LogC
       // No chain is served: a client that can verify the certificate has the anchor.
       chainPem: '',
       heirs: [],
-      issue: () => ({ ok: false, problem: 'serverInternal', detail }),
+      issue: async () => ({ ok: false, problem: 'serverInternal', detail }),
     },
     issue: (request) => orRefused(() => issue(leaf, issuing, request)),
   };

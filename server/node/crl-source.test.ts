@@ -38,7 +38,7 @@ async function listed(records: readonly Record[], shownMs = ORDER.shownMs): Prom
   await store.commit({ records, forget: [], meta: new Map() });
   let asked: CrlContent | undefined;
   const authority: Pick<CertificateAuthority, 'crl'> = {
-    crl: (content) => {
+    crl: async (content) => {
       asked = content;
       return new Uint8Array();
     },

@@ -17,6 +17,6 @@ export async function buildList(
   while (scan.query) batches.push(encodeEntries(scan.take(await store.select(scan.query))));
   const { tag, thisUpdateMs, nextUpdateMs } = order;
   const number = (BigInt(order.number) << 32n) | BigInt(tag);
-  const der = authority.crl({ number, thisUpdateMs, nextUpdateMs, revoked: { batches } });
+  const der = await authority.crl({ number, thisUpdateMs, nextUpdateMs, revoked: { batches } });
   return { der, unnoted: scan.unnoted };
 }

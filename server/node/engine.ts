@@ -310,7 +310,7 @@ export class Engine {
       ...(membership && { peers: membership.calls }),
       validate: (request) => validator.validate(request),
       permit: (questions) => validator.permit(questions),
-      issue: (request) => {
+      issue: async (request) => {
         if (request.ca === LOG_CA && this.issueLogged) return this.issueLogged(request);
         const authority = authorityOf(authorities, request.ca);
         if (authority !== undefined) return authority.issue(request);

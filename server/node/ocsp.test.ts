@@ -43,7 +43,7 @@ function issued(ca: OpenedCa, name = 'a.test'): { readonly file: string; readonl
   const names = [{ type: 'dns', value: name }] as const;
   const csr = makeCsr({ key: generateCaKey('ec:P-256', random), names });
   const request = { ca: ca.id, order: name, identifiers: names, notBeforeMs: Date.now() - DAY_MS };
-  const result = ca.issue({ ...request, csr: Buffer.from(csr).toString('base64url') });
+  const result = ca.issueOwn({ ...request, csr: Buffer.from(csr).toString('base64url') });
   if (!result.ok) throw new Error(result.detail);
   const file = path(`${ca.id}-${name}.pem`);
   writeFileSync(file, toPem('CERTIFICATE', Buffer.from(result.certificate.der, 'base64')));

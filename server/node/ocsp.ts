@@ -25,6 +25,7 @@ import {
   type Standing,
 } from '../x509/ocsp-response.ts';
 import type { PublicKey } from '../x509/public-key.ts';
+import { SignerUnavailable } from '../x509/signer.ts';
 import type { Answerer } from './engine.ts';
 import type { Authorities } from './policy.ts';
 
@@ -96,18 +97,21 @@ export class OcspResponses {
       );
       const standings = found.filter((one) => one !== 'tryLater');
       if (standings.length < found.length) return 'tryLater';
-      return this.#signed(ca, certIds, standings, nonce);
+      return await this.#signed(ca, certIds, standings, nonce);
+    } catch (error) {
+      if (error instanceof SignerUnavailable) return 'tryLater';
+      throw error;
     } finally {
       this.#lookups -= certIds.length;
     }
   }
 
-  #signed(
+  async #signed(
     ca: Speaker,
     certIds: readonly CertId[],
     standings: readonly (Standing | 'unknown')[],
     nonce: Uint8Array | undefined,
-  ): OcspAnswer | OcspFailure {
+  ): Promise<OcspAnswer | OcspFailure> {
     const nowMs = this.#options.nowMs();
     const validityMs = Math.min(this.#options.validityMs(ca.id), MAX_ANSWER_MS);
     const stepMs = validityMs / 2;
@@ -128,15 +132,15 @@ export class OcspResponses {
     if (!this.#maySign(share, nowMs)) return kept ?? 'tryLater';
     const startedMs = performance.now();
     try {
-      const responder = this.#responderOf(ca, step.startMs);
+      const responder = await this.#responderOf(ca, step.startMs);
       if (responder === undefined) return 'unauthorized';
       if (nonce !== undefined || fresh === undefined) {
         const content = { responses, producedAtMs: nowMs, nonce };
-        const der = buildOcspResponse(content, { ...responder, sign: responder.signOnce });
+        const der = await buildOcspResponse(content, { ...responder, sign: responder.signOnce });
         return { der, fresh: undefined };
       }
       const content = { responses, producedAtMs: fresh.thisUpdateMs };
-      const answer = { der: buildOcspResponse(content, responder), fresh };
+      const answer = { der: await buildOcspResponse(content, responder), fresh };
       this.#keep(key!, answer);
       return answer;
     } finally {
@@ -177,11 +181,12 @@ export class OcspResponses {
     return known === 'none' ? undefined : known;
   }
 
-  #responderOf(ca: Speaker, nowMs: number): Responder | undefined {
+  async #responderOf(ca: Speaker, nowMs: number): Promise<Responder | undefined> {
     const known = this.#responders.get(ca);
     if (known !== undefined && nowMs < known.untilMs && nowMs >= known.sinceMs) return known;
-    const responder =
-      'standings' in ca ? ca.responderAt(nowMs) : responderAt(ca.issuer, ca.limits, nowMs);
+    const responder = await ('standings' in ca
+      ? ca.responderAt(nowMs)
+      : responderAt(ca.issuer, ca.limits, nowMs));
     if (responder !== undefined) this.#responders.set(ca, responder);
     return responder;
   }

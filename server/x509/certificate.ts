@@ -9,7 +9,6 @@ import { toHex } from '../../core/lib/bytes.ts';
 import type { Reading } from '../../core/lib/json.ts';
 import { quote } from '../../io/config/error.ts';
 import {
-  bitString,
   contextTag,
   explicit,
   integer,
@@ -27,8 +26,8 @@ import {
   wholeBitsOf,
 } from '../../io/crypto/der-reader.ts';
 import { type Extension, readExtensions } from './extension-reader.ts';
-import type { CaKey } from './keys.ts';
 import { attempt, refuse } from './refusal.ts';
+import { type Signer, withSignature } from './signer.ts';
 
 /** The contents of a certificate to be built. Byte strings are DER unless noted. */
 export interface CertificatePlan {
@@ -66,10 +65,18 @@ export interface Certificate {
 
 const V3 = explicit(0, integer(2));
 
-/** Builds and signs; DER. */
-export function signCertificate(plan: CertificatePlan, key: CaKey): Uint8Array {
+/** Builds and signs; DER. Blocks while a token signs. */
+export function signCertificate(plan: CertificatePlan, key: Signer): Uint8Array {
   const tbs = encodeTbs(plan, key.signatureAlgorithm);
-  return sequence(tbs, key.signatureAlgorithm, bitString(key.sign(tbs)));
+  return withSignature(tbs, key, key.sign(tbs));
+}
+
+export async function signCertificateAsync(
+  plan: CertificatePlan,
+  key: Signer,
+): Promise<Uint8Array> {
+  const tbs = encodeTbs(plan, key.signatureAlgorithm);
+  return withSignature(tbs, key, await key.signAsync(tbs));
 }
 
 /** The part that is signed. */

@@ -5,7 +5,6 @@
 import { assert } from '../../core/lib/assert.ts';
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
 import {
-  bitString,
   encode,
   explicit,
   integer,
@@ -16,6 +15,7 @@ import {
 } from '../../io/crypto/der.ts';
 import { authorityKeyIdentifier, extension } from './extensions.ts';
 import type { Issuer } from './issuer.ts';
+import { withSignature } from './signer.ts';
 
 export interface RevokedEntry {
   /** Hexadecimal, as `CertificateFacts.serial`. */
@@ -34,13 +34,25 @@ export interface CrlContent {
   readonly revoked: Iterable<RevokedEntry> | { readonly batches: readonly Uint8Array[] };
 }
 
-/** A signed CRL as DER. */
-export function buildCrl(content: CrlContent & { readonly issuer: Issuer }): Uint8Array {
+type CrlPlan = CrlContent & { readonly issuer: Issuer };
+
+/** A signed CRL as DER. Blocks while a token signs. */
+export function buildCrl(plan: CrlPlan): Uint8Array {
+  const tbs = encodeTbs(plan);
+  return withSignature(tbs, plan.issuer.key, plan.issuer.key.sign(tbs));
+}
+
+export async function buildCrlAsync(plan: CrlPlan): Promise<Uint8Array> {
+  const tbs = encodeTbs(plan);
+  return withSignature(tbs, plan.issuer.key, await plan.issuer.key.signAsync(tbs));
+}
+
+function encodeTbs(content: CrlPlan): Uint8Array {
   const { issuer, number, revoked } = content;
   assert(content.thisUpdateMs < content.nextUpdateMs, 'a CRL is valid for a while');
   const batches = 'batches' in revoked ? revoked.batches : [encodeEntries(revoked)];
   const entries = Buffer.concat(batches);
-  const tbs = sequence(
+  return sequence(
     integer(1),
     issuer.key.signatureAlgorithm,
     issuer.certificate.subject,
@@ -56,7 +68,6 @@ export function buildCrl(content: CrlContent & { readonly issuer: Issuer }): Uin
       ),
     ),
   );
-  return sequence(tbs, issuer.key.signatureAlgorithm, bitString(issuer.key.sign(tbs)));
 }
 
 /** The DER of the entries, concatenated. */

@@ -5,9 +5,10 @@
 import { checkPrimeSync, createECDH, createPrivateKey, hkdfSync } from 'node:crypto';
 import { p256, p384 } from '@noble/curves/nist.js';
 import { toPem } from '../../io/files/pem.ts';
-import { type CaKey, type CaKeyType, readCaKey } from './keys.ts';
+import { type CaKey, type CaKeyType, isInMemory, readCaKey } from './keys.ts';
 import { isMlDsa, mlDsaKeyOfSeed, writeMlDsaKey } from './ml-dsa-key.ts';
 import { demand } from './refusal.ts';
+import type { Signer } from './signer.ts';
 
 const CURVES = {
   'ec:P-256': { name: 'prime256v1', crv: 'P-256', noble: p256 },
@@ -26,9 +27,9 @@ export function keyOfSecret(type: CaKeyType, secret: Uint8Array): CaKey {
   return demand(readCaKey(pemOf(type, secret)));
 }
 
-/** Signs deterministically. */
-export function signAlike(key: CaKey, message: Uint8Array): Uint8Array {
-  if (!isCurve(key.type)) return key.sign(message);
+/** Signs deterministically, unless the key is an ECDSA key in a token. */
+export async function signAlike(key: Signer, message: Uint8Array): Promise<Uint8Array> {
+  if (!isCurve(key.type) || !isInMemory(key)) return key.signAsync(message);
   // RFC 6979; OpenSSL would use a random nonce. Both use the hash that matches the curve.
   const { noble } = CURVES[key.type];
   const scalar = Uint8Array.from(key.secretBytes());

@@ -5,17 +5,17 @@
 import { hash } from 'node:crypto';
 import { type Certificate, parseCertificate } from './certificate.ts';
 import { findExtension, readSubjectKeyIdentifier } from './extension-reader.ts';
-import type { CaKey } from './keys.ts';
+import type { Signer } from './signer.ts';
 
-export interface Issuer {
-  readonly key: CaKey;
+export interface Issuer<Key extends Signer = Signer> {
+  readonly key: Key;
   readonly certificate: Certificate;
   /** Our authorityKeyIdentifier: the certificate's subjectKeyIdentifier, computed if absent. */
   readonly keyId: Uint8Array;
 }
 
 /** Builds an issuer from its key and DER certificate. Throws Refusal or DerError. */
-export function makeIssuer(key: CaKey, certificateDer: Uint8Array): Issuer {
+export function makeIssuer<Key extends Signer>(key: Key, certificateDer: Uint8Array): Issuer<Key> {
   const certificate = parseCertificate(certificateDer);
   const own = findExtension(certificate.extensions, 'subjectKeyIdentifier');
   const keyId =

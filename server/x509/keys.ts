@@ -1,8 +1,8 @@
-// CA signing keys: generation, reading PEM, writing PKCS#8, and deriving secrets.
+// Signing keys in memory: generation, reading PEM and writing PKCS#8.
 // Invariant: the key object is created once, so signing needs no parsing. RSA, Ed25519 and ML-DSA
 // signatures are deterministic.
 
-import { createPrivateKey, createPublicKey, hkdfSync, type KeyObject, sign } from 'node:crypto';
+import { createHmac, createPrivateKey, createPublicKey, type KeyObject, sign } from 'node:crypto';
 import type { Reading } from '../../core/lib/json.ts';
 import { KEY_TYPES, type KeyType } from '../../io/config/setting/config.ts';
 import { newKeyPair } from '../../io/crypto/key-pair.ts';
@@ -18,24 +18,17 @@ import {
 } from './ml-dsa-key.ts';
 import { type PublicKey, readPublicKey } from './public-key.ts';
 import { attempt, demand, refuse } from './refusal.ts';
-import {
-  readSignatureAlgorithm,
-  signatureAlgorithmOf,
-  verifySignature,
-} from './signature-algorithm.ts';
+import { readSignatureAlgorithm, signatureAlgorithmOf } from './signature-algorithm.ts';
+import { type Signer, verifierOf } from './signer.ts';
+
+export { deriveSecret } from './signer.ts';
 
 /** Values of `key_type` in the configuration. */
 export const CA_KEY_TYPES: typeof KEY_TYPES = KEY_TYPES;
 export type CaKeyType = KeyType;
 
-export interface CaKey {
-  readonly type: CaKeyType;
-  readonly publicKey: PublicKey;
-  /** The AlgorithmIdentifier of the signatures from `sign`. */
-  readonly signatureAlgorithm: Uint8Array;
-  /** Signs a whole message, not a digest. */
-  sign(message: Uint8Array): Uint8Array;
-  verify(message: Uint8Array, signature: Uint8Array): boolean;
+/** A signer whose private key is in this process. */
+export interface CaKey extends Signer {
   /** PKCS#8. */
   toPem(): string;
   /** The private key in a canonical form, independent of how it was stored. */
@@ -64,9 +57,8 @@ export function readCaKey(pem: string): Reading<CaKey> {
   });
 }
 
-/** A 32-byte secret of this key for one purpose (HKDF, RFC 5869); labels must differ by purpose. */
-export function deriveSecret(key: CaKey, label: string): Uint8Array {
-  return new Uint8Array(hkdfSync('sha256', key.secretBytes(), 'akamu ca key v1', label, 32));
+export function isInMemory(key: Signer): key is CaKey {
+  return 'toPem' in key;
 }
 
 function nodeCaKey(privateKey: KeyObject): CaKey {
@@ -96,14 +88,13 @@ function caKey(
   publicKey: PublicKey,
   secret: Pick<CaKey, 'sign' | 'toPem' | 'secretBytes'>,
 ): CaKey {
-  const signatureAlgorithm = signatureAlgorithmOf(publicKey.kind).der;
-  const algorithm = readSignatureAlgorithm(signatureAlgorithm, 'it');
   return {
-    type,
-    publicKey,
-    signatureAlgorithm,
-    verify: (message, signature) => verifySignature(algorithm, publicKey, message, signature),
+    ...verifierOf(type, publicKey),
     ...secret,
+    // Signing takes a fraction of a millisecond, less than handing it to a thread would.
+    signAsync: async (message) => secret.sign(message),
+    // HKDF-Extract (RFC 5869).
+    seed: () => createHmac('sha256', 'akamu ca key v1').update(secret.secretBytes()).digest(),
   };
 }
 

@@ -53,7 +53,7 @@ export interface OcspContent {
 export interface OcspSigner {
   readonly publicKey: PublicKey;
   readonly signatureAlgorithm: Uint8Array;
-  readonly sign: (message: Uint8Array) => Uint8Array;
+  readonly sign: (message: Uint8Array) => Promise<Uint8Array>;
   /** Its certificate, DER; undefined when it is the CA itself. */
   readonly certificate: Uint8Array | undefined;
 }
@@ -64,7 +64,10 @@ export function ocspFailure(failure: OcspFailure): Uint8Array {
 }
 
 /** A signed response, as DER. */
-export function buildOcspResponse(content: OcspContent, signer: OcspSigner): Uint8Array {
+export async function buildOcspResponse(
+  content: OcspContent,
+  signer: OcspSigner,
+): Promise<Uint8Array> {
   const { responses, producedAtMs, nonce } = content;
   const tbs = sequence(
     // KeyHash is SHA-1 by definition (§4.2.1).
@@ -78,7 +81,7 @@ export function buildOcspResponse(content: OcspContent, signer: OcspSigner): Uin
   const basic = sequence(
     tbs,
     signer.signatureAlgorithm,
-    bitString(signer.sign(tbs)),
+    bitString(await signer.sign(tbs)),
     ...(signer.certificate === undefined ? [] : [explicit(0, sequence(signer.certificate))]),
   );
   const successful = encode(TAG.enumerated, Uint8Array.of(0));

@@ -197,7 +197,7 @@ export class Process {
           this.whenAwake(() => done(refusal ?? { ok: true }));
         });
       },
-      issue: (request) => env.build.issue(request, index),
+      issue: (request, done) => done(env.build.issue(request, index)),
       buildCrl: (order, done) => {
         const built = env.buildCrl(index, order);
         this.#later(CRL_US, () => done(built));

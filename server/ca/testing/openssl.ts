@@ -62,7 +62,7 @@ export function issue(ca: CertificateAuthority, csr: Uint8Array, order = 'order'
   assert.ok(reading.ok, reading.ok ? '' : reading.reason);
   const identifiers = reading.value.names;
   const request = { ca: ca.id, order, identifiers, csr: toBase64Url(csr), notBeforeMs: door.nowMs };
-  const result = ca.issue(request);
+  const result = ca.issueOwn(request);
   assert.ok(result.ok, result.ok ? '' : result.detail);
   return result.certificate.der;
 }
@@ -77,7 +77,7 @@ export function storeChain(ca: CertificateAuthority, leaf: string): string[] {
   return ['-CAfile', path('root.pem'), '-untrusted', path('chain.pem')];
 }
 
-export function interoperates(type: CaKeyType): void {
+export async function interoperates(type: CaKeyType): Promise<void> {
   const ca = openCa(configure(type.replace(':', '-'), type), door);
   const leaf = issue(ca, leafCsr);
   const trust = storeChain(ca, leaf);
@@ -94,9 +94,9 @@ export function interoperates(type: CaKeyType): void {
   writeFileSync(path('root-crl.pem'), toPem('X509 CRL', ca.rootList!.der));
   const lists = ['-CRLfile', path('crl.pem'), '-CRLfile', path('root-crl.pem')];
   const checked = [...strict, '-crl_check_all', ...lists, path('leaf.pem')];
-  storeCrl(ca, []);
+  await storeCrl(ca, []);
   succeeds(...checked);
-  storeCrl(ca, entries);
+  await storeCrl(ca, entries);
   const revoked = openssl(...checked);
   assert.not.ok(revoked.ok);
   assert.match(revoked.output, /certificate revoked/);
@@ -113,12 +113,12 @@ export function interoperates(type: CaKeyType): void {
   assert.match(text, /Version 2[\s\S]*X509v3 CRL Number:\s+77[\s\S]*Key Compromise/);
 }
 
-function storeCrl(
+async function storeCrl(
   ca: CertificateAuthority,
   revoked: readonly { serial: string; atMs: number; reason: number }[],
-): void {
+): Promise<void> {
   const times = { thisUpdateMs: door.nowMs - 1000, nextUpdateMs: door.nowMs + 86_400_000 };
-  const crl = ca.crl({ number: 77n, ...times, revoked });
+  const crl = await ca.crl({ number: 77n, ...times, revoked });
   writeFileSync(path('crl.pem'), toPem('X509 CRL', crl));
 }
 
