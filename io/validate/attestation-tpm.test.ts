@@ -50,6 +50,25 @@ test('a TPM certifies keys of RSA and curves, with attestation keys of both', ()
   }
 });
 
+test('Windows signs with RSA and SHA-1, and may send the signature without its structure', () => {
+  const ak = akOf(newKeyPair('rsa', { modulusLength: 2048 }));
+  const windows = { hashes: ['sha1', 'sha1'], isBare: true, statement: { alg: -65535 } } as const;
+  const variants: readonly TpmOptions[] = [
+    windows,
+    { isBare: true, statement: { alg: -257 } },
+    { hashes: ['sha1', 'sha256'] },
+  ];
+  for (const options of variants) {
+    const reading = ask(tpmObject([ak], KEY, KEY_AUTHORIZATION, options));
+    assert.ok(reading.ok, JSON.stringify([options, reading]));
+  }
+  refusal(/not created for this challenge/, windows, ak, 'token.other');
+  refusal(/not created for this challenge/, { hashes: ['sha256', 'sha1'] }, ak);
+  refusal(/is not signed by/, { ...windows, statement: { alg: -257 } }, ak);
+  refusal(/"alg" must be RS1/, { ...windows, statement: { alg: -7 } }, ak);
+  refusal(/oversized field/, { ...windows, qualifiedName: new Uint8Array(67) }, ak);
+});
+
 test('a device is called what its certificate says, or by its endorsement key', () => {
   const object = tpmObject([AK], KEY, KEY_AUTHORIZATION);
   assert.ok(ask(object, { type: 'permanent-identifier', value: EK }).ok);
@@ -81,7 +100,7 @@ test('structures of other kinds, and cut ones, are refused', () => {
   refusal(/has no "pubArea"/, { statement: { pubArea: 7 } });
   refusal(/"sig" is truncated/, { statement: { sig: Uint8Array.of(0, 0x14, 0, 0x0b, 1) } });
   refusal(/must sign with RSASSA or/, { statement: { sig: Uint8Array.of(0, 0x16, 0, 0x0b) } });
-  refusal(/must use SHA-256/, { statement: { sig: Uint8Array.of(0, 0x14, 0, 4) } });
+  refusal(/must use SHA-256/, { hashes: ['sha1', 'sha1'] });
   refusal(/"pubArea" is truncated/, { statement: { pubArea: Uint8Array.of(0, 0x23) } });
 });
 

@@ -18,6 +18,11 @@ export interface TpmOptions {
   /** What is certified in place of the key. */
   readonly other?: KeyObject;
   readonly magic?: number;
+  /** The hash that the attestation key signs with, and the one for `extraData`. */
+  readonly hashes?: readonly [signature: 'sha1' | 'sha256', extraData: string];
+  /** Sends the RSA signature without its TPMT_SIGNATURE, as Windows does. */
+  readonly isBare?: boolean;
+  readonly qualifiedName?: Uint8Array;
   readonly statement?: { readonly [member: string]: string | number | Uint8Array };
 }
 
@@ -34,16 +39,17 @@ export function tpmObject(
 ): Uint8Array {
   const { attributes = ATTRIBUTES, other = key, magic = 0xff544347, statement } = options;
   const certified = Buffer.concat([u16(SHA256), sha256(publicArea(other, attributes))]);
+  const { hashes: [signing, extra] = ['sha256', 'sha256'], qualifiedName = certified } = options;
   const certInfo = Buffer.concat([
-    ...[u32(magic), u16(0x8017), sized(certified), sized(sha256(keyAuthorization))],
-    ...[Buffer.alloc(25, 1), sized(certified), sized(certified)],
+    ...[u32(magic), u16(0x8017), sized(certified), sized(hash(extra, keyAuthorization, 'buffer'))],
+    ...[Buffer.alloc(25, 1), sized(certified), sized(qualifiedName)],
   ]);
   return attestation('tpm', {
     ver: '2.0',
     // The client takes it from the attested key, whatever the other key signs with.
     alg: key.asymmetricKeyType === 'rsa' ? -257 : -7,
     x5c: chain.map(({ der }) => der),
-    sig: signatureOf(chain[0].privateKey, certInfo),
+    sig: signatureOf(chain[0].privateKey, certInfo, signing).subarray(options.isBare ? 6 : 0),
     certInfo,
     pubArea: publicArea(key, attributes),
     ...statement,
@@ -63,14 +69,15 @@ function publicArea(key: KeyObject, attributes: number): Buffer {
 }
 
 /** TPMT_SIGNATURE; the numbers of ECDSA come without leading zeros, as from some TPMs. */
-function signatureOf(key: KeyObject, certInfo: Uint8Array): Buffer {
-  const signature = sign('sha256', certInfo, key);
+function signatureOf(key: KeyObject, certInfo: Uint8Array, digest: string): Buffer {
+  const signature = sign(digest, certInfo, key);
+  const hashId = u16(digest === 'sha1' ? 0x0004 : SHA256);
   if (key.asymmetricKeyType === 'rsa') {
-    return Buffer.concat([u16(0x0014), u16(SHA256), sized(signature)]);
+    return Buffer.concat([u16(0x0014), hashId, sized(signature)]);
   }
   const numbers = childrenOf(readDer(signature, TAG.sequence, 'it'), 'it');
   const pair = numbers.map((number) => sized(unsignedOf(number, 'it')));
-  return Buffer.concat([u16(0x0018), u16(SHA256), ...pair]);
+  return Buffer.concat([u16(0x0018), hashId, ...pair]);
 }
 
 function sha256(content: string | Uint8Array): Buffer {
