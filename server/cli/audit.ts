@@ -2,14 +2,12 @@
 // removed. Invariant: hash chains are verified here, from the stored lines, not by the queried
 // node. Never here: which events are logged (server/node/audit-log.ts).
 
-import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { type AuditPage, endOf, lineHash } from '../../core/object/audit-page.ts';
+import { type AuditPage, endOf } from '../../core/object/audit-page.ts';
 import { withReasonName } from '../../core/object/revocation-reason.ts';
-import { systemError } from '../../io/files/operator-file.ts';
 import { firstOf, plainJson, printable } from '../../io/printable.ts';
 import type { AuditLine } from '../records/audit.ts';
 import { AdminFailure, type AskedServer, askAdmin } from './admin-client.ts';
+import { readLog, SHA256, type Verdict, verifyCopy } from './audit-copy.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { folded } from './layout.ts';
 import { read, withConfig } from './server-command.ts';
@@ -17,23 +15,10 @@ import { read, withConfig } from './server-command.ts';
 const SHOWN_FAULTS = 10;
 const PAGE = 200;
 const LINES = 50;
-const HASH = {
-  sha256: (text: Uint8Array | string) => new Uint8Array(createHash('sha256').update(text).digest()),
-};
 
 interface Stored {
   readonly pages: readonly AuditPage[];
   readonly next: number | null;
-}
-
-/** The result of verifying one chain. */
-interface Verdict {
-  readonly node: string;
-  readonly first: number;
-  readonly last: number;
-  /** The last line's hash. If kept elsewhere, it later proves that earlier lines are unchanged. */
-  readonly hash: string;
-  readonly faults: readonly string[];
 }
 
 export function showAudit(values: OptionValues, context: Context): Promise<ExitCode> {
@@ -74,7 +59,8 @@ export function showAudit(values: OptionValues, context: Context): Promise<ExitC
 export async function verifyAudit(values: OptionValues, context: Context): Promise<ExitCode> {
   const file = textOption(values, 'file');
   if (file !== undefined) {
-    const verdicts = ofFile(readLines(file));
+    const { verdicts, skipped } = verifyCopy(readLog(file));
+    if (skipped > 0) context.tell(`other syslog messages skipped: ${skipped}\n`);
     return tell(verdicts, values, context, `${printable(file)} is empty`);
   }
   let isSound: ExitCode = EXIT.ok;
@@ -98,15 +84,6 @@ function tell(
   }
   if (verdicts.length === 0) context.tell(`${nothing}\n`);
   return verdicts.every(({ faults }) => faults.length === 0) ? EXIT.ok : EXIT.failure;
-}
-
-/** Reads a file of any size; readTextFile is meant for small, handwritten files. */
-function readLines(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch (error) {
-    throw systemError(file, error as NodeJS.ErrnoException);
-  }
 }
 
 async function ofNodes(config: AskedServer): Promise<readonly Verdict[]> {
@@ -145,7 +122,7 @@ async function ofNode(config: AskedServer, node: string): Promise<Verdict> {
         faults.push(`an entry before line ${page.first} was changed`);
       }
       const upTo = page.first + page.lines.length - 1;
-      if (endOf(HASH, page) !== page.end) {
+      if (endOf(SHA256, page) !== page.end) {
         faults.push(`one of lines ${page.first} to ${upTo} was changed`);
       }
       first ??= page.first;
@@ -155,51 +132,6 @@ async function ofNode(config: AskedServer, node: string): Promise<Verdict> {
     next = answer.next;
   }
   return { node, first: first ?? 1, last, hash, faults };
-}
-
-/**
- * Verifies a [server] audit_log_file. Its oldest lines may have been removed, and a crash can leave
- * duplicate lines.
- */
-function ofFile(text: string): readonly Verdict[] {
-  const verdicts = new Map<string, Verdict>();
-  const hashes = new Map<string, string>();
-  for (const [index, row] of text.split('\n').entries()) {
-    if (row === '') continue;
-    const entry = entryIn(row);
-    const known = entry && verdicts.get(entry.node);
-    if (entry === undefined) {
-      const fault = `line ${index + 1} of the file is not an audit log entry`;
-      const other = verdicts.get('') ?? { node: '', first: 0, last: 0, hash: '', faults: [] };
-      verdicts.set('', { ...other, faults: [...other.faults, fault] });
-      continue;
-    }
-    const { node, line, hash, event } = entry;
-    const faults = [...(known?.faults ?? [])];
-    const before = line === 1 ? '' : hashes.get(`${node} ${line - 1}`);
-    const same = hashes.get(`${node} ${line}`) ?? hash;
-    if (known !== undefined && line > known.last + 1) {
-      faults.push(`line ${known.last} is followed by line ${line}`);
-    } else if (same !== hash || (before !== undefined && lineHash(HASH, before, event) !== hash)) {
-      faults.push(`line ${line} was changed`);
-    }
-    hashes.set(`${node} ${line}`, hash);
-    const isLast = known === undefined || line > known.last;
-    const end = isLast ? { last: line, hash } : { last: known.last, hash: known.hash };
-    verdicts.set(node, { node, first: known?.first ?? line, ...end, faults });
-  }
-  return [...verdicts.values()];
-}
-
-function entryIn(
-  row: string,
-):
-  | { readonly node: string; readonly line: number; readonly hash: string; readonly event: string }
-  | undefined {
-  const [, node, line, hash, event] =
-    /^\{"node":"([\w-]+)","line":(\d+),"hash":"([\w-]+)","event":(\{.*\})\}$/.exec(row) ?? [];
-  if (node === undefined || hash === undefined || event === undefined) return undefined;
-  return { node, line: Number(line), hash, event };
 }
 
 function verdictText({ node, first, last, hash, faults }: Verdict): string {
