@@ -26,6 +26,7 @@ import {
 } from '../gossip/contract.ts';
 import { assert } from '../lib/assert.ts';
 import { toBase64Url } from '../lib/bytes.ts';
+import { toId } from '../lib/id.ts';
 import type { Json, JsonObject } from '../lib/json.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { LogLevel } from '../lib/log.ts';
@@ -341,7 +342,7 @@ export class Transaction<A extends App = App> implements Store {
     const { entropy } = this.memory;
     assert(entropy !== undefined, 'this input brought no entropy');
     const text = `${toBase64Url(entropy)}/${this.#drawn++}`;
-    return toBase64Url(this.primitives.sha256(text).slice(0, 16));
+    return toId(this.primitives.sha256(text).slice(0, 16));
   }
 }
 

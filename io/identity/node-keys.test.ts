@@ -156,4 +156,10 @@ function flipped(text: string): string {
   return text.slice(0, at) + (text[at] === 'A' ? 'B' : 'A') + text.slice(at + 1);
 }
 
+test('no node ID begins with a dash, as one in 64 hashes does', () => {
+  for (let count = 0; count < 200; count++) {
+    assert.match(makeNodeKeys('http://node1:8081', MADE_MS).descriptor.node, /^\w/);
+  }
+});
+
 test.run();

@@ -57,6 +57,9 @@ export class NodeKeyError extends OperatorError {
 /** Fresh keys: a new node. `nowMs` is Unix ms. */
 export function makeNodeKeys(url: string, nowMs: number): NodeKeys {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  // The node ID is a hash of this key. Command lines would take a leading dash for an option.
+  const spki = createPublicKey(privateKey).export({ type: 'spki', format: 'der' });
+  if (nodeIdOf(spki).startsWith('-')) return makeNodeKeys(url, nowMs);
   return describe(privateKey, [new Uint8Array(randomBytes(KEM_SEED_BYTES))], url, nowMs);
 }
 

@@ -2,6 +2,7 @@
 // EAB key's secret is returned only when the key is created.
 
 import { randomBytes } from 'node:crypto';
+import { toId } from '../../core/lib/id.ts';
 import { done } from '../../core/runtime/result.ts';
 import { findAccounts, showAccount } from '../records/accounts.ts';
 import { findBindings } from '../records/bindings.ts';
@@ -114,8 +115,8 @@ export const ACCOUNT_ROUTES: readonly Route[] = [
       },
     },
     run: async ({ node, body }) => {
-      const { kid = randomBytes(9).toString('base64url'), shared: isShared = false } = body;
-      const secret = randomBytes(SECRET_BYTES).toString('base64url');
+      const { kid = toId(randomBytes(9)), shared: isShared = false } = body;
+      const secret = toId(randomBytes(SECRET_BYTES));
       const answer = await node.command({ kind: 'create-eab', kid, secret, isShared });
       return answer?.ok ? done({ ...answer.value, secret }) : answer;
     },

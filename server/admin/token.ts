@@ -4,6 +4,7 @@
 
 import { hash, randomBytes } from 'node:crypto';
 import type { OperatorProof } from '../../core/contract/operator-command.ts';
+import { toId } from '../../core/lib/id.ts';
 
 /** `akamu_` (for secret scanners), then a 22-character operator ID and a 43-character secret. */
 const TOKEN = /^akamu_([A-Za-z0-9_-]{22})([A-Za-z0-9_-]{43})$/;
@@ -17,7 +18,7 @@ export interface NewToken {
 }
 
 /** Generates a token for an existing operator or, by default, for a new operator ID. */
-export function newToken(operator: string = randomBytes(16).toString('base64url')): NewToken {
+export function newToken(operator: string = toId(randomBytes(16))): NewToken {
   const secret = randomBytes(32).toString('base64url');
   return { text: `akamu_${operator}${secret}`, operator, credential: credentialOf(secret) };
 }

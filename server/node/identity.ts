@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
 import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
-import { toBase64Url } from '../../core/lib/bytes.ts';
+import { toId } from '../../core/lib/id.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { Store } from '../../io/store/store.ts';
@@ -39,7 +39,7 @@ export async function loadIdentity(
     await store.commit({ records: [], forget: [], meta: facts });
     return { node: known, replica };
   }
-  const node = known ?? toBase64Url(randomBytes(20));
+  const node = known ?? toId(randomBytes(20));
   const fresh = emptyReplica(SCHEMA, `${node}.${boot}`, boot);
   const facts = new Map([...changedMetadata(undefined, fresh), ['node', node] as const]);
   await store.commit({ records: [], forget: [], meta: facts });
