@@ -185,7 +185,7 @@ test('RFC 8555 §6.2: kid of no account of ours is accountDoesNotExist', () => {
   ];
   for (const kid of kids) {
     const reply = client.post(path(client.kid), undefined, { header: { kid } });
-    refused(reply, 'accountDoesNotExist', /not an account URL/);
+    refused(reply, 'accountDoesNotExist', /register again/);
   }
 });
 

@@ -41,7 +41,8 @@ export function newAccount(call: Call): Outcome {
   if (holder.account !== undefined) return existing(tx, policy, holder.account);
   if (optionalBoolean(payload, 'onlyReturnExisting') === true) {
     // Some clients check this before every registration, so do not wait for unreachable nodes.
-    throw problem('accountDoesNotExist', 'no account exists for this key', { asks: 'reachable' });
+    const detail = 'unknown account: no account exists for this key; register again';
+    throw problem('accountDoesNotExist', detail, { asks: 'reachable' });
   }
   if (holder.former !== undefined) {
     throw problem('unauthorized', 'this key was replaced by a key change; use a new key', STALE);

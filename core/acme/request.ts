@@ -124,12 +124,18 @@ function findSigner(
   return { account: undefined, key: reading.value };
 }
 
+const REGISTER = "register again (you may have to delete the client's saved account first)";
+
 function findAccount(tx: Transaction, kid: string): Draft {
   const id = accountIdIn(kid);
-  const account = id === undefined ? undefined : tx.get('account', id);
+  if (id === undefined) {
+    const detail = `"kid" is not an account URL of this server; ${REGISTER}`;
+    throw problem('accountDoesNotExist', detail, { asks: 'nobody' });
+  }
+  const account = tx.get('account', id);
   if (account === undefined) {
-    const detail = `"kid" is not an account URL of this server`;
-    throw problem('accountDoesNotExist', detail, id === undefined ? { asks: 'nobody' } : STALE);
+    const detail = `unknown account: this server has no account "${id}"; ${REGISTER}`;
+    throw problem('accountDoesNotExist', detail, STALE);
   }
   requireValid(tx, account);
   return account;

@@ -97,7 +97,7 @@ export const HEADER: readonly Row[] = [
   row(
     'the kid of no account',
     'accountDoesNotExist',
-    /account URL/,
+    /^unknown account: .* "x"; register again/,
     headed({ kid: `${BASE_URL}/acme/account/x` }),
   ),
   row('the kid of no web address', 'accountDoesNotExist', /account URL/, (scene) => {
