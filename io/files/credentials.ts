@@ -3,6 +3,7 @@
 // Invariant: either everything wanted is read from the file, or it is rejected with its name and,
 // if it can be converted, the command to do so.
 
+import { X509Certificate } from 'node:crypto';
 import { equalBytes } from '../../core/lib/bytes.ts';
 import { shellWord } from '../printable.ts';
 import { type DerKind, type Known, knownDer, valuesIn } from './der-kind.ts';
@@ -74,6 +75,16 @@ export function readCertificates(file: string): string {
     .filter(({ der }, at, all) => all.findIndex((item) => equalBytes(item.der, der)) === at)
     .map(({ label, der }) => toPem(label, der))
     .join('');
+}
+
+/** The certificates in a file, parsed; at least one. Throws FileError. */
+export function readX509Certificates(file: string): readonly X509Certificate[] {
+  const blocks = fromPem(readCertificates(file)).filter(({ label }) => label === 'CERTIFICATE');
+  try {
+    return blocks.map(({ der }) => new X509Certificate(der));
+  } catch {
+    throw new FileError(file, 'has a malformed certificate', 'copy the file again');
+  }
 }
 
 /** PEM of the first private key in a file. Throws FileError. */

@@ -2,12 +2,11 @@
 // Invariant: an intermediate CA is an anchor by itself. A file that also has its issuers is that
 // CA's chain, so the issuers are not anchors, and sibling CAs under the same root are not trusted.
 
-import { X509Certificate } from 'node:crypto';
+import type { X509Certificate } from 'node:crypto';
 import { concatBytes } from '../../core/lib/bytes.ts';
 import { objectIdentifier, sequence } from '../crypto/der.ts';
-import { readCertificates } from './credentials.ts';
-import { FileError } from './operator-file.ts';
-import { fromPem, toPem } from './pem.ts';
+import { readX509Certificates } from './credentials.ts';
+import { toPem } from './pem.ts';
 
 /** OpenSSL's trust settings (X509_CERT_AUX), which here allow anyExtendedKeyUsage. */
 const TRUSTED = sequence(sequence(objectIdentifier('2.5.29.37.0')));
@@ -19,8 +18,7 @@ export function readTlsTrust(file: string): string {
 
 /** The certificates in a file, except the issuers of an intermediate in it. Throws FileError. */
 export function readTrustAnchors(file: string): readonly X509Certificate[] {
-  const blocks = fromPem(readCertificates(file)).filter(({ label }) => label === 'CERTIFICATE');
-  const all = blocks.map(({ der }) => parse(file, der));
+  const all = readX509Certificates(file);
   const roots = all.filter(isSelfIssued);
   // A cross-signed copy of a root is not an intermediate.
   const intermediates = all.filter((each) => {
@@ -48,12 +46,4 @@ export function tlsTrust(anchors: readonly X509Certificate[], nowMs: number = Da
 
 function isSelfIssued({ subject, issuer }: X509Certificate): boolean {
   return subject === issuer;
-}
-
-function parse(file: string, der: Uint8Array): X509Certificate {
-  try {
-    return new X509Certificate(der);
-  } catch {
-    throw new FileError(file, 'has a malformed certificate', 'copy the file again');
-  }
 }

@@ -10,7 +10,7 @@ import {
   deleteOperator,
   disableOperator,
   listOperators,
-  renewToken,
+  replaceCredential,
 } from './operator.ts';
 import { JSON_OPTION, SERVER_OPTIONS } from './options.ts';
 
@@ -74,14 +74,23 @@ export const OPERATOR_COMMANDS: readonly Command[] = [
   },
   {
     words: ['operator', 'token'],
-    summary: "Replace an operator's token.",
+    summary: "Replace an operator's token or client certificate.",
     details: [
       'The old token stops working and the operator is logged out. The new token is printed ' +
         'to standard output once.',
     ],
     argument: NAME,
-    options: [...SERVER_OPTIONS, JSON_OPTION],
-    run: renewToken,
+    options: [
+      ...SERVER_OPTIONS,
+      {
+        name: 'certificate',
+        value: 'FILE',
+        doc: 'Replace the client certificate (mTLS) with this one, and keep the token.',
+      },
+      { name: 'remove-certificate', doc: 'Remove the client certificate, and keep the token.' },
+      JSON_OPTION,
+    ],
+    run: replaceCredential,
   },
   {
     words: ['operator', 'disable'],
@@ -144,7 +153,7 @@ export const OPERATOR_COMMANDS: readonly Command[] = [
       {
         name: 'file',
         value: 'FILE',
-        doc: 'Verify a file written by [server] audit_log_file instead.',
+        doc: 'Verify an audit_log_file, or a file written by a syslog daemon, instead.',
       },
       JSON_OPTION,
     ],

@@ -1,10 +1,16 @@
 // `akamu operator …` against a running server, by whoever can read the key of the CA and by others.
 
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { toPem } from '../../io/files/pem.ts';
+import { certified, type Holder, root } from '../../io/validate/testing/device.ts';
 import { Member } from '../testing/member.ts';
 import type { Context } from './command.ts';
 import { type CommandRun, runCommand } from './testing/command.ts';
@@ -91,6 +97,37 @@ test('an operator is created, works from elsewhere with his token, and is disabl
   assert.match(list, /^NAME +ROLE +STATUS +CREATED +CREATED BY\nci +ca_ra +disabled +\S+ +jane\n/);
   assert.is((await akamu('operator', 'delete', 'ci')).err, 'ci is now deleted\n');
   assert.not.match((await akamu('operator', 'list')).out, /^ci/m);
+});
+
+test("an operator's client certificate can be replaced and removed, and the token stays", async () => {
+  const ca = root();
+  const [old, renewed] = [certified(ca), certified(ca)];
+  const fileOf = (...chain: readonly Holder[]): string => {
+    const file = join(directory, 'client.pem');
+    writeFileSync(file, chain.map(({ der }) => toPem('CERTIFICATE', der)).join(''));
+    return file;
+  };
+  const answerTo = async ({ der, privateKey }: Holder): Promise<string> => {
+    const key = privateKey.export({ type: 'pkcs8', format: 'pem' });
+    const options = { cert: toPem('CERTIFICATE', der), key, rejectUnauthorized: false };
+    const request = get(`https://127.0.0.1:${member.port}/admin/session`, options);
+    return text(((await once(request, 'response')) as [IncomingMessage])[0]);
+  };
+  const token = (...args: string[]): Promise<CommandRun> => {
+    return akamu('operator', 'token', 'bot', ...args);
+  };
+  const { out } = await akamu('operator', 'create', 'bot', '--certificate', fileOf(old));
+  assert.match(await answerTo(renewed), 'akamu operator token NAME --certificate FILE');
+  const expired = certified(ca, { notAfterMs: Date.UTC(2020, 0) });
+  assert.match((await token('--certificate', fileOf(expired))).err, 'expired on 2020-01-01');
+  assert.is((await token('--certificate', fileOf(renewed), '--remove-certificate')).code, 2);
+  assert.match(await answerTo(old), '"name":"bot"');
+  assert.match((await token('--certificate', fileOf(ca, renewed))).err, /^Replaced the client/);
+  assert.match(await answerTo(renewed), '"name":"bot"');
+  assert.match(await answerTo(old), 'authentication required');
+  assert.match((await token('--remove-certificate')).err, /^Removed the client/);
+  assert.match(await answerTo(renewed), 'authentication required');
+  assert.is((await away({ AKAMU_SERVER: member.url, AKAMU_TOKEN: out }, 'audit', 'list')).code, 0);
 });
 
 test('whoever may not do it learns so before he is asked whether he is sure', async () => {

@@ -2,9 +2,9 @@
 // Invariant: a token is printed once, alone on standard output, and is never stored.
 // Never here: what each role may do (server/admin/routes.ts).
 
-import { X509Certificate } from 'node:crypto';
 import { isRole, ROLES } from '../../core/contract/role.ts';
-import { readCertificates } from '../../io/files/credentials.ts';
+import { readX509Certificates } from '../../io/files/credentials.ts';
+import { FileError } from '../../io/files/operator-file.ts';
 import { dayOf } from '../../io/printable.ts';
 import type { Method } from '../admin/route.ts';
 import { askAdmin } from './admin-client.ts';
@@ -39,9 +39,26 @@ export async function createOperator(values: OptionValues, context: Context): Pr
   });
 }
 
-export function renewToken(values: OptionValues, context: Context): Promise<ExitCode> {
+/** Replaces an operator's token, or else replaces or removes their client certificate. */
+export async function replaceCredential(values: OptionValues, context: Context): Promise<ExitCode> {
+  const file = textOption(values, 'certificate');
+  const isRemoval = values.has('remove-certificate');
+  if (file !== undefined && isRemoval) {
+    context.tell('akamu operator token: use either --certificate or --remove-certificate\n');
+    return EXIT.usage;
+  }
   return withConfig('akamu operator token', values, context, async (config) => {
-    showToken(values, context, await askAdmin(config, 'POST', pathOf(values, '/token')));
+    if (file === undefined && !isRemoval) {
+      showToken(values, context, await askAdmin(config, 'POST', pathOf(values, '/token')));
+      return;
+    }
+    const certificate = file === undefined ? '' : fingerprintOf(file);
+    const answer = await askAdmin(config, 'PUT', pathOf(values, ''), { certificate });
+    const text = ({ name }: Operator): string => {
+      const done = isRemoval ? 'Removed' : 'Replaced';
+      return `${done} the client certificate of ${name}. The token is unchanged.\n`;
+    };
+    show(values, context, read<Operator>(answer, 'role'), text, context.tell);
   });
 }
 
@@ -128,8 +145,13 @@ function pathOf(values: OptionValues, rest: string): string {
   return `/admin/operators/${encodeURIComponent(textOption(values, 'NAME')!)}${rest}`;
 }
 
+/** The file may contain a whole chain, in any order. Throws FileError. */
 function fingerprintOf(file: string): string {
-  return new X509Certificate(readCertificates(file)).fingerprint256;
+  const all = readX509Certificates(file);
+  const { fingerprint256, validTo } = all.find(({ ca }) => !ca) ?? all[0]!;
+  if (Date.now() < Date.parse(validTo)) return fingerprint256;
+  const complaint = `has a certificate that expired on ${dayOf(Date.parse(validTo))}`;
+  throw new FileError(file, complaint, 'use the renewed certificate');
 }
 
 function misused(context: Context, word: string): ExitCode {

@@ -51,6 +51,11 @@ const HOW =
   "send an operator token (Authorization: Bearer TOKEN), or run akamu on the node's host, " +
   "in the server's directory, as a user who can read the CA key";
 const UNAUTHENTICATED = refused('unauthenticated', 'authentication required', HOW);
+const UNKNOWN_CERTIFICATE = refused(
+  'unauthenticated',
+  'authentication required: the client certificate is revoked or belongs to no active operator',
+  'if it was renewed, have an administrator run: akamu operator token NAME --certificate FILE',
+);
 
 export class Authentication {
   readonly #options: AuthenticationOptions;
@@ -80,7 +85,10 @@ export class Authentication {
     const proof = certificateIn(message, Date.now());
     const known = proof && (await this.#find(proof));
     // An unknown client certificate is not an error: browsers send unrelated ones too.
-    return known !== undefined && 'id' in known ? { who: known } : this.#ofNobody(message);
+    if (known !== undefined && 'id' in known) return { who: known };
+    const anonymous = await this.#ofNobody(message);
+    const isUnknown = known !== undefined && statusOf(known.refused) === 401;
+    return isUnknown && anonymous === UNAUTHENTICATED ? UNKNOWN_CERTIFICATE : anonymous;
   }
 
   /** Starts a session for an operator who presents a token. */
