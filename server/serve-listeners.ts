@@ -104,7 +104,7 @@ export class NodeListeners {
       refusals: this.#refusals,
       server: serverSide(this.#node),
       pages: openConsole(() => ({ caName: caName() })),
-      secret: (label: string) => this.#node.defaultCa.deriveSecret(label),
+      secret: () => this.#node.secret.current,
       settings: () => live.current.admin,
       names,
     };

@@ -30,6 +30,7 @@ import { LiveConfig, type Reloaded } from './node/live-config.ts';
 import { LogUpkeep } from './node/log-upkeep.ts';
 import { mailWayOf } from './node/mail.ts';
 import { keepLog } from './node/node-log.ts';
+import { type NodeSecret, openSecret } from './node/node-secret.ts';
 import { issuingFrom, policyOf } from './node/policy.ts';
 import { warnOfProfiles } from './node/profiles.ts';
 import { openReader, openStore } from './node/store.ts';
@@ -47,7 +48,7 @@ interface NodeOptions {
   readonly log: Log;
 }
 
-type OpenedCas = Awaited<ReturnType<typeof openAuthorities>>;
+type OpenedCas = Awaited<ReturnType<typeof openAuthorities>> & { readonly secret: NodeSecret };
 
 export class ServerNode {
   /** The configuration at startup. `live.current` follows reloads. */
@@ -57,6 +58,7 @@ export class ServerNode {
   readonly log: Log;
   readonly audit: AuditLog;
   readonly authorities: Map<string, OpenedCa>;
+  readonly secret: NodeSecret;
   /** The CA files as they were at startup. */
   readonly caFiles: CaFiles;
   readonly metrics: Metrics = createMetrics();
@@ -76,10 +78,15 @@ export class ServerNode {
     const audit = openAuditLog(config, log);
     const cas = await openAuthorities(config, store, log);
     tellOfEnds({ config: () => config, authorities: cas.authorities, log }, Date.now());
-    return new ServerNode(options, audit, cas);
+    const secret = await openSecret(config, store, cas.authorities, log);
+    return new ServerNode(options, audit, { ...cas, secret });
   }
 
-  private constructor(options: NodeOptions, audit: AuditLog, { authorities, files }: OpenedCas) {
+  private constructor(
+    options: NodeOptions,
+    audit: AuditLog,
+    { authorities, files, secret }: OpenedCas,
+  ) {
     const { config, readConfig, store, log } = options;
     this.config = config;
     this.store = store;
@@ -87,6 +94,7 @@ export class ServerNode {
     this.audit = audit;
     this.authorities = authorities;
     this.caFiles = files;
+    this.secret = secret;
     this.validator = openValidator(config);
     const reader = (id: string) => this.engine.logReader(id);
     this.issuanceLog = new LogUpkeep({ config, authorities, reader, log });
@@ -115,6 +123,7 @@ export class ServerNode {
   async start(): Promise<void> {
     await this.engine.start();
     await rememberAuthorities(this.store, this.authorities);
+    await this.secret.remember(this.store, this.log);
   }
 
   /** The issuer that currently signs for a CA: a successor, once the CA has been re-keyed. */
@@ -153,7 +162,9 @@ export class ServerNode {
     const policy = {
       ...policyOf(config, this.authorities, Date.now(), this.issuanceLog.policy),
       ...(roots && { attestation: attestationPolicy(roots, config.attestation) }),
-      ...(config.gossip && { fingerprints: sharedFingerprints(config, roots, this.defaultCa) }),
+      ...(config.gossip && {
+        fingerprints: sharedFingerprints(config, roots, this.secret.current),
+      }),
     };
     warnOfProfiles(config, issuingFrom(this.authorities, Date.now()), this.log);
     return policy;
@@ -168,6 +179,7 @@ export class ServerNode {
         open: async (how) => (how.mustExist ? await openStore(config.database, how) : store),
         primitives: createPrimitives(readers),
         authorities,
+        secret: this.secret,
         validator,
         log,
         audited: this.audit.audited,
@@ -181,7 +193,7 @@ export class ServerNode {
 
   /** Undefined in single-node mode. */
   #clusterOptions(): ClusterOptions | undefined {
-    const { config, log, metrics, defaultCa: authority } = this;
+    const { config, log, metrics } = this;
     const { gossip } = config;
     if (!callsPeers(gossip)) {
       log.info('gossip', 'no peers configured — loop disabled');
@@ -189,7 +201,7 @@ export class ServerNode {
     if (gossip === undefined) return undefined;
     const url = advertisedUrl(config, hostname());
     const settings = () => sharedSettings(this.live.current);
-    return { config: gossip, url, authority, log, metrics, settings };
+    return { config: gossip, url, log, metrics, settings };
   }
 }
 

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { type KeyedHash, keyedHash } from '../../core/crdt/digest.ts';
 import { sha256 } from '../../io/crypto/primitives.ts';
 import { openCa } from '../../server/ca/ca.ts';
+import { firstSecret } from '../../server/ca/cluster-secret-file.ts';
 import { digestKey } from '../../server/node/cluster-options.ts';
 import { ClusterNode } from '../load/cluster-node.ts';
 import { CsrPool } from '../load/csr-pool.ts';
@@ -52,5 +53,8 @@ export function hashOf({ caDirectory }: ClusterNode): KeyedHash {
   const random = (length: number): never => {
     throw new Error(`the CA is there: nobody needs ${length} random bytes`);
   };
-  return keyedHash(digestKey(openCa(config, { nowMs: Date.now(), random })), sha256);
+  return keyedHash(
+    digestKey(firstSecret(openCa(config, { nowMs: Date.now(), random }).issuer.key)),
+    sha256,
+  );
 }

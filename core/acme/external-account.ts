@@ -216,7 +216,7 @@ function secretOf(tx: Transaction, kid: string, record: Draft | undefined): Uint
   return candidates.find((secret) => secret && fingerprintOf(tx, id, secret) === agreed);
 }
 
-/** Unlike the sealed secret, it does not depend on the CA key. */
+/** Unlike the sealed secret, it does not depend on the cluster secret. */
 function fingerprintOf({ primitives }: Transaction, id: string, secret: Uint8Array): string {
   const hash = primitives.sha256(`${contextOf(id)} ${toBase64Url(secret)}`);
   return toBase64Url(hash).slice(0, LISTING_CHARACTERS);

@@ -34,7 +34,7 @@ export interface ChannelLimits extends FreshnessLimits {
 
 export interface ChannelOptions {
   readonly keys: NodeKeys;
-  /** 32 bytes, the same on every node of the cluster: `deriveSecret(CLUSTER_SECRET_LABEL)`. */
+  /** 32 bytes, the same on every node of the cluster: the cluster secret's `membership` key. */
   readonly clusterSecret: Uint8Array;
   /** Unpredictable id of this process start: 16 bytes, base64url. Random by default. */
   readonly boot?: string;

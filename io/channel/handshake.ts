@@ -1,6 +1,6 @@
 // The handshake: two nodes exchange descriptors in one round trip, authenticated with HMAC-SHA-256
-// under a key derived from the CA key. Any descriptor returned here was sent by a holder of the CA
-// key and is signed by its own node key. Membership is decided elsewhere.
+// under a key derived from the cluster secret. Any descriptor returned here was sent by a holder of
+// that secret and is signed by its own node key. Membership is decided elsewhere.
 // The response is bound to the caller's challenge and the whole request, so it is fresh. A request
 // can be replayed, but harmlessly: it only repeats a descriptor that its node once signed, and a
 // newer descriptor or a removal takes precedence.
@@ -74,7 +74,7 @@ function read(
   const isAuthentic =
     claimed !== undefined &&
     equalBytes(claimed, macOf(key, direction, challenge, descriptor, known));
-  if (!isAuthentic) refuse('identity', "it was not created with this cluster's CA key");
+  if (!isAuthentic) refuse('identity', "it was not created with this cluster's secret");
   return {
     challenge,
     descriptor: genuine(descriptor),

@@ -25,7 +25,7 @@ test('a question without the key of the CA is refused, whatever its length', () 
   for (const joinRequest of [...strangers, makeJoinRequest(OTHER), longer]) {
     assert.throws(
       () => requireJoinRequest(KEY, joinRequest),
-      /not created with this cluster's CA key/,
+      /not created with this cluster's secret/,
     );
   }
 });

@@ -1,7 +1,7 @@
 // The protocol by which a joining machine fetches the cluster's shared settings. The machine has
-// the CA key but no node keys yet, so the request does not make it a member.
+// the cluster secret but no node keys yet, so the request does not make it a member.
 // The request is a random challenge and its HMAC. The response may contain EAB keys and travel over
-// plain HTTP, so it is encrypted and bound to that request. Only holders of the CA key can create a
+// plain HTTP, so it is encrypted and bound to that request. Only holders of the secret can create a
 // request or read a response, so replaying a request gains nothing.
 
 import { createHmac, randomBytes } from 'node:crypto';
@@ -23,7 +23,7 @@ export function makeJoinRequest(clusterSecret: Uint8Array): Uint8Array {
 export function requireJoinRequest(clusterSecret: Uint8Array, joinRequest: Uint8Array): void {
   const proof = proofOf(clusterSecret, joinRequest.subarray(0, CHALLENGE_BYTES));
   const isProven = equalBytes(joinRequest.subarray(CHALLENGE_BYTES), proof);
-  if (!isProven) refuse('identity', "it was not created with this cluster's CA key");
+  if (!isProven) refuse('identity', "it was not created with this cluster's secret");
 }
 
 export function answerJoinRequest(

@@ -17,7 +17,8 @@ export interface FileSetting {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-const STATE = /^(?:ca\.\d+\.(?:root_)?(?:key|cert)_file|mtc\.signing_key\.|admin\.bootstrap_)/;
+const STATE =
+  /^(?:ca\.\d+\.(?:root_)?(?:key|cert)_file|mtc\.signing_key\.|admin\.bootstrap_|server\.cluster_secret_)/;
 const OUTPUT = /^(?:server\.audit_log_file|debug\.record_dir)$/;
 
 /** Includes defaults, secret files, and the SQLite database, whose setting is a URL. */

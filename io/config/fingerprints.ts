@@ -1,5 +1,5 @@
 // Fingerprints of the shared settings, which the nodes of a cluster exchange and compare.
-// Invariant: a fingerprint is an HMAC under a key that only CA key holders have, so it reveals
+// Invariant: a fingerprint is an HMAC under a key that only members have, so it reveals
 // nothing about a secret. It depends on the effective value alone: not on the order of a list, on
 // whether a default is spelled out, or on where a secret is kept.
 // Released nodes compare these, so a name must keep the encoding of its value.

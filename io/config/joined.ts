@@ -5,6 +5,7 @@
 import { stringify } from 'smol-toml';
 import { ATTESTATION_FORMATS } from '../../core/contract/attestation.ts';
 import type { JsonObject } from '../../core/lib/json.ts';
+import { SECRET_FILE_NAME } from './secret-file.ts';
 import { isLoopback, isWildcard, listenText, parseListenAddress } from './setting/address.ts';
 import type { CaPlaces, SharedSettings } from './shared.ts';
 
@@ -41,6 +42,9 @@ export const UNKNOWN: Told = {
 
 /** The issuance log key's path on this machine. It is the default, so it needs no setting. */
 export const LOG_KEY_HERE: string = `${CA_FOLDER}/log-key.pem`;
+
+/** The cluster secret's path on this machine. It is the default too. */
+export const SECRET_HERE: string = `${CA_FOLDER}/${SECRET_FILE_NAME}`;
 
 /** The paths of a CA's files on this machine. */
 export function placesHere({ id, isDefault }: Pick<CaPlaces, 'id' | 'isDefault'>): {

@@ -1,7 +1,7 @@
 // The settings that all nodes of a cluster share, as sent to a joining node: those that differ from
 // the defaults, under their TOML names.
 // Invariant: host-specific settings (files, peers, the gossip listener) are excluded. The result
-// may contain secrets, so only holders of the CA key may receive it.
+// may contain secrets, so only holders of the cluster secret may receive it.
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';

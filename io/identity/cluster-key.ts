@@ -1,12 +1,8 @@
-// Keys derived from the CA key that every member holds: one proves membership, and the other wraps
-// the node's own keys in its database.
-// Invariant: each purpose has its own key, which reveals nothing about the others or the CA key.
-// Never here: the CA key itself.
+// Keys derived from the cluster secret's `membership` key (cluster-secret.ts): they prove
+// membership, and wrap the node's own keys in its database.
+// Invariant: each purpose has its own key, which reveals nothing about the others.
 
 import { hkdfSync } from 'node:crypto';
-
-/** The label under which the CA derives the secret of the cluster. */
-export const CLUSTER_SECRET_LABEL = 'akamu cluster secret v1';
 
 const SECRET_BYTES = 32;
 const PURPOSES = {

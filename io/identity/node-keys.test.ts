@@ -33,10 +33,10 @@ test('each damaged fact is named, with what to do', () => {
   }
 });
 
-test('keys do not open under another CA key, and the error says so', () => {
+test('keys do not open under another cluster secret, and the error says so', () => {
   assert.throws(
     () => readNodeKeys(facts(), new Uint8Array(32)),
-    /node-key\/signing" .*encrypted with a different CA key\. .* start it with an empty database/,
+    /node-key\/signing" .*encrypted with a different cluster secret\. .* start it with an empty database/,
   );
 });
 

@@ -46,7 +46,7 @@ export class NodeKeyError extends OperatorError {
   constructor(fact: FactName, reason: string) {
     super(
       `node_keys: the database metadata entry "${fact}" cannot be used: ${reason}. Restore the ` +
-        'database, or the CA key it was written with. Or delete the "node-key/…" rows from the ' +
+        'database, or the cluster secret it was written with. Or delete the "node-key/…" rows from the ' +
         'table meta to make this a new node, which replaces the old one. If this is a new node ' +
         "that was started before you copied the cluster's CA files to it, start it with an " +
         'empty database',
@@ -154,7 +154,10 @@ function unwrap(key: Uint8Array, fact: FactName, node: string, text: string): Ui
     decipher.final();
     return new Uint8Array(secret);
   } catch {
-    throw new NodeKeyError(fact, 'it is corrupted, or was encrypted with a different CA key');
+    throw new NodeKeyError(
+      fact,
+      'it is corrupted, or was encrypted with a different cluster secret',
+    );
   }
 }
 

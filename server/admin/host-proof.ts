@@ -1,11 +1,9 @@
-// Authenticates the CLI on this host. It gets full access by proving that it can read the CA key:
-// it sends a MAC over the request, under a key derived from the CA key. Invariant: a stolen proof
+// Authenticates the CLI on this host. It gets full access by proving that it can read the cluster
+// secret: it sends a MAC over the request, under a key derived from that. Invariant: a stolen proof
 // can only replay that same request, and only for a short time.
 
 import { createHmac, hash, timingSafeEqual } from 'node:crypto';
 
-/** The label for deriving the MAC key from the CA key. */
-export const HOST_LABEL = 'commands of this host v1';
 export const HOST_SCHEME = 'Akamu-Host';
 
 /** No allowance for skew: client and server share a clock. */

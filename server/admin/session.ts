@@ -1,5 +1,5 @@
 // An operator's browser session. It lives entirely in a cookie, under a MAC whose key every node
-// derives from the CA key, so it works on any node and needs no storage or replication. Invariant:
+// derives from the cluster secret, so it works on any node and needs no storage or replication. Invariant:
 // a cookie records its last use and is reissued when used, so an old copy times out by itself.
 // Every request also checks that the operator is still active.
 

@@ -235,7 +235,7 @@ test('the second start opens the same CA', () => {
   assert.is(second.keyType, 'ec:P-256');
   assert.is(second.chainPem, first.chainPem);
   assert.is(second.rootPem, first.rootPem);
-  assert.equal(second.deriveSecret('x'), first.deriveSecret('x'));
+  assert.equal(second.issuer.key.seed(), first.issuer.key.seed());
   assert.equal(second.spkiHashes, first.spkiHashes);
 });
 
@@ -360,12 +360,10 @@ test('a file that cannot be read is not taken for one that is missing', () => {
   chmodSync(config.certFile, 0o600);
 });
 
-test('CRLs and secrets come from the issuing key', async () => {
+test('CRLs come from the issuing key', async () => {
   const ca = openCa(configure(), door);
   const times = { number: 1, thisUpdateMs: NOW_MS, nextUpdateMs: NOW_MS + DAY_MS, revoked: [] };
   assert.ok((await ca.crl(times)).length > 100);
-  assert.is(ca.deriveSecret('cluster').length, 32);
-  assert.not.equal(ca.deriveSecret('cluster'), ca.deriveSecret('certificate serial numbers'));
 });
 
 test('a request for another CA is our own mistake', async () => {

@@ -1,4 +1,4 @@
-// An opened certificate authority: issues leaf certificates, signs CRLs and derives secrets.
+// An opened certificate authority: issues leaf certificates and signs CRLs.
 // Invariant: once open, it needs no file or clock, only its signer.
 
 import { hash } from 'node:crypto';
@@ -54,8 +54,6 @@ export interface CertificateAuthority {
   issueOwn(request: IssueRequest): IssueResult;
   /** A signed CRL, DER. Rejects with SignerUnavailable. */
   crl(content: CrlContent): Promise<Uint8Array>;
-  /** A 32-byte secret for one purpose, identical on every node that has this CA key. */
-  deriveSecret(label: string): Uint8Array;
 }
 
 /** The successor of a re-keyed CA. Its id is the original id, a dot and a tag. */
@@ -116,7 +114,6 @@ export function authorityOf(config: CaConfig, files: CaFiles): CertificateAuthor
     },
     issueOwn: (request) => issueLeaf(authority, request),
     crl: (content) => buildCrlAsync({ ...content, issuer }),
-    deriveSecret: (label) => deriveSecret(issuer.key, label),
   };
 }
 

@@ -57,7 +57,7 @@ test('a certificate for the same key takes the place of the old one, also when t
   assert.ok(after.expiresMs > before.expiresMs + 0.9 * YEAR_MS);
   assert.equal(after.issuer.keyId, before.issuer.keyId);
   assert.is(after.startsMs, before.startsMs, 'orders under way begin earlier than it was signed');
-  assert.equal(after.deriveSecret('a'), before.deriveSecret('a'));
+  assert.equal(after.issuer.key.seed(), before.issuer.key.seed());
   assert.throws(() => openCa(config, at(NOW_MS + 2.5 * YEAR_MS)), /the certificate expired/);
 });
 
@@ -72,7 +72,7 @@ test('a new key makes a CA of its own below the same root, and every node can op
   assert.match(heir!.id, /^default\.[0-9a-f]{8}$/);
   assert.is(heir!.rootPem, first.rootPem);
   assert.not.equal(heir!.issuer.certificate.subject, first.issuer.certificate.subject);
-  assert.equal(second.heirs[0]!.deriveSecret('a'), heir!.deriveSecret('a'));
+  assert.equal(second.heirs[0]!.issuer.key.seed(), heir!.issuer.key.seed());
   assert.not(later[0]!.key!.includes('PRIVATE'));
 });
 

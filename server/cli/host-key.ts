@@ -1,23 +1,41 @@
-// Authenticates a command to the local server by proving that it can read the CA key.
-// Invariant: the key is read but never sent.
+// The cluster secret as a command on a node's host finds it, and the proof of it that authenticates
+// the command to the local server. Invariant: the secret is read but never sent.
 
 import type { Config } from '../../io/config/index.ts';
-import { readPrivateKey } from '../../io/files/credentials.ts';
-import { HOST_LABEL, hostProof } from '../admin/host-proof.ts';
-import { deriveSecret, readCaKey } from '../x509/keys.ts';
+import { clusterSecretFile } from '../../io/config/secret-file.ts';
+import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
+import { OperatorError } from '../../io/operator-error.ts';
+import { hostProof } from '../admin/host-proof.ts';
+import { openKey } from '../ca/checks.ts';
+import { firstSecret, readSecretFile } from '../ca/cluster-secret-file.ts';
+import { caPaths } from '../ca/config.ts';
 
-/** An Authorization header for a request; undefined where this user cannot read the key. */
+/** An Authorization header for a request; undefined where this user cannot read the secret. */
 export function proofFor(
-  { ca }: Config,
+  config: Config,
   said: { readonly method: string; readonly target: string; readonly body: string },
 ): string | undefined {
-  let pem: string;
+  // A user who may read only the CA key has the secret too, as long as it comes from that key.
+  const secret = ifReadable(() => savedSecret(config)) ?? ifReadable(() => derivedSecret(config));
+  return secret && hostProof(secret.key('host'), said, Date.now());
+}
+
+function savedSecret(config: Config): ClusterSecret | undefined {
+  return readSecretFile(clusterSecretFile(config))?.secret;
+}
+
+function derivedSecret({ ca }: Config): ClusterSecret | undefined {
+  const own = ca.find(({ isDefault }) => isDefault)!;
+  const key = openKey('key_file', own.keyFile, caPaths(own));
+  return key && firstSecret(key);
+}
+
+/** If the server requires authentication, its response says what to do. */
+function ifReadable(read: () => ClusterSecret | undefined): ClusterSecret | undefined {
   try {
-    pem = readPrivateKey(ca.find(({ isDefault }) => isDefault)!.keyFile);
-  } catch {
-    // If the server requires authentication, its response says what to do.
-    return undefined;
+    return read();
+  } catch (error) {
+    if (error instanceof OperatorError) return undefined;
+    throw error;
   }
-  const key = readCaKey(pem);
-  return key.ok ? hostProof(deriveSecret(key.value, HOST_LABEL), said, Date.now()) : undefined;
 }

@@ -12,7 +12,6 @@ import { freeStablePort } from '../../bench/rig/ports.ts';
 import { answerJoinRequest } from '../../io/channel/join-config.ts';
 import { loadConfig, readConfig } from '../../io/config/index.ts';
 import { sharedSettings } from '../../io/config/shared.ts';
-import { CLUSTER_SECRET_LABEL } from '../../io/identity/cluster-key.ts';
 import { BASE_URL, Member } from '../testing/member.ts';
 import { type CommandRun, runCommand } from './testing/command.ts';
 import { configAt, put } from './testing/node-directory.ts';
@@ -93,7 +92,7 @@ test('attestation roots are copied to the paths that the new config file has', a
   const config = readConfig('[attestation]\ntpm_roots = ["/etc/vendor.crt"]', 'test');
   assert.ok(config.ok);
   const told = { ...sharedSettings(config.config), urls: [] };
-  const secret = member.authority.deriveSecret(CLUSTER_SECRET_LABEL);
+  const secret = member.secret.current.key('membership');
   const answer: RequestListener = async (request, response) => {
     response.end(answerJoinRequest(secret, await buffer(request), told));
   };
@@ -151,7 +150,7 @@ test('a machine with the key of another CA is told so', async ({ member, directo
   copyCa(other);
   const { code, err } = await joinFrom(member.url);
   assert.is(code, 1);
-  assert.match(err, 'its CA key differs from the one on this machine');
+  assert.match(err, 'its CA key or cluster secret differs from the one on this machine');
   assert.not(existsSync('akamu.toml'));
 });
 

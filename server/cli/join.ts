@@ -13,18 +13,19 @@ import {
   type Place,
   placesHere,
   rootPlaces,
+  SECRET_HERE,
   type Told,
   UNKNOWN,
 } from '../../io/config/joined.ts';
 import { describeSource } from '../../io/config/secret-source.ts';
 import { checkFormat } from '../../io/config/setting/format.ts';
-import { CLUSTER_SECRET_LABEL } from '../../io/identity/cluster-key.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { printable, shellWord } from '../../io/printable.ts';
+import { firstSecret, readSecretFile } from '../ca/cluster-secret-file.ts';
 import { loadIfPresent } from '../ca/files.ts';
+import { keyIdsOf } from '../ca/lineage.ts';
 import { thisMachine } from '../host/machine.ts';
 import { advertisedUrl } from '../node/cluster-options.ts';
-import { deriveSecret } from '../x509/keys.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from './command.ts';
 import { ConfigFile } from './config-file.ts';
 
@@ -88,7 +89,13 @@ function clusterSecret(url: string): Uint8Array {
   const { key, cert, root } = DEFAULT_CA;
   const isThere = existsSync(key) && existsSync(cert);
   const files = isThere && loadIfPresent({ key, cert, rootCert: root, rootKey: '' });
-  if (files) return deriveSecret(files.issuer.key, CLUSTER_SECRET_LABEL);
+  if (files) {
+    const saved = readSecretFile(SECRET_HERE);
+    const isOfThisCa = saved?.caKeyIds.some((id) =>
+      keyIdsOf([files.issuer.certificate, ...files.above]).has(id),
+    );
+    return (saved && isOfThisCa ? saved.secret : firstSecret(files.issuer.key)).key('membership');
+  }
   const places = Object.values(DEFAULT_CA).map((here) => ({
     here,
     there: `${USUAL_FOLDER}/${here}`,

@@ -11,6 +11,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freeStablePort } from '../../bench/rig/ports.ts';
 import { mayAct, ROLES, type Role } from '../../core/contract/role.ts';
+import { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import type { Store } from '../../io/store/store.ts';
 import { rendered } from '../admin/answer.ts';
 import type { ServerSide } from '../admin/route.ts';
@@ -273,7 +274,7 @@ test('from another host nobody is heard in clear, not even with the right token'
   const { report } = a.audit;
   const options = {
     view: engine.operator,
-    secret: () => new Uint8Array(32),
+    secret: () => ClusterSecret.of(new Uint8Array(32)),
     first,
     names: [],
     report,

@@ -1,5 +1,5 @@
 // Authenticates requests to the admin listener: by operator token, session cookie, client
-// certificate, or proof that a local caller can read the CA key. Invariant: credentials sent over a
+// certificate, or proof that a local caller has the cluster secret. Invariant: credentials sent over a
 // network in plaintext prove nothing, and a node never counts as an operator. Never here:
 // permissions (server/admin/routes.ts), operator records (core/operators).
 
@@ -11,9 +11,10 @@ import type { Command, ResultOf, ValueOf } from '../../core/modules.ts';
 import type { AdminErrorCode } from '../../core/runtime/error-code.ts';
 import { done, type Refusal, refusal } from '../../core/runtime/result.ts';
 import type { AdminConfig } from '../../io/config/index.ts';
+import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import type { Answer } from '../admin/answer.ts';
 import type { FirstLogin } from '../admin/first-login.ts';
-import { HOST_LABEL, HOST_SCHEME, isHostProof } from '../admin/host-proof.ts';
+import { HOST_SCHEME, isHostProof } from '../admin/host-proof.ts';
 import { Lockouts } from '../admin/lockouts.ts';
 import type { Caller } from '../admin/route.ts';
 import { proofOf, type Session, stateOf } from '../admin/session.ts';
@@ -27,8 +28,7 @@ import { SessionCookie, withCookie } from './session-cookie.ts';
 
 export interface AuthenticationOptions {
   readonly view: () => OperatorView;
-  /** Derived from the key of the CA: the same on every node. */
-  readonly secret: (label: string) => Uint8Array;
+  readonly secret: () => ClusterSecret;
   readonly settings: () => AdminConfig;
   readonly first: FirstLogin;
   /** The host names of this machine. */
@@ -45,7 +45,6 @@ type Known = Omit<ValueOf<'identify'>, 'cas'> & Pick<Caller, 'cas'>;
 
 /** Logged as the creator of the first operator. */
 const LINK = 'login link';
-const SESSION_LABEL = 'sessions of operators v1';
 const LOCAL: Caller = { name: 'local operator', role: 'administrator' };
 const HOW =
   "send an operator token (Authorization: Bearer TOKEN), or run akamu on the node's host, " +
@@ -66,7 +65,7 @@ export class Authentication {
 
   constructor(options: AuthenticationOptions) {
     this.#options = options;
-    this.#cookie = new SessionCookie(() => options.secret(SESSION_LABEL));
+    this.#cookie = new SessionCookie(() => options.secret().key('sessions'));
   }
 
   /** `body` is the raw request body. Resolves to undefined if the node has stopped. */
@@ -135,10 +134,10 @@ export class Authentication {
     return withCookie(done({ ended: true }), this.#cookie.none);
   }
 
-  /** Whether the request comes from a local process that can read the CA key. */
+  /** Whether the request comes from a local process that has the cluster secret. */
   #isOfHost(message: IncomingMessage, body: Uint8Array): boolean {
     const { method = 'GET', url: target = '/', headers } = message;
-    const key = this.#options.secret(HOST_LABEL);
+    const key = this.#options.secret().key('host');
     const proof = headers.authorization!;
     return isFromHere(message) && isHostProof(key, { method, target, body }, proof, Date.now());
   }

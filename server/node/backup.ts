@@ -6,6 +6,7 @@ import { randomBytes, scryptSync } from 'node:crypto';
 import { existsSync, renameSync } from 'node:fs';
 import type { Config, DatabaseConfig } from '../../io/config/index.ts';
 import { logKeyFile } from '../../io/config/log-settings.ts';
+import { clusterSecretFile } from '../../io/config/secret-file.ts';
 import { parseDatabaseUrl } from '../../io/config/setting/address.ts';
 import { seal, unseal } from '../../io/crypto/sealing.ts';
 import { OperatorError } from '../../io/operator-error.ts';
@@ -111,7 +112,7 @@ async function emptyStore(
   return { store: await openStore(database, { mustExist: false }), before };
 }
 
-type Places = Pick<Config, 'ca' | 'mtc'>;
+type Places = Pick<Config, 'ca' | 'mtc' | 'server'>;
 
 interface CaFile {
   /** Its name in the backup, independent of its path on this machine. */
@@ -120,8 +121,9 @@ interface CaFile {
   readonly mode: number;
 }
 
-/** No CA can have this id. */
+/** No CA can have these ids. */
 const LOG_KEY = '.log/key';
+const SECRET = '.cluster/secret';
 
 function filesOf(config: Places): readonly CaFile[] {
   const files = config.ca.flatMap(({ id, keyFile, certFile, rootKeyFile, rootCertFile }) => [
@@ -130,7 +132,11 @@ function filesOf(config: Places): readonly CaFile[] {
     { name: `${id}/root-key`, path: rootKeyFile, mode: PRIVATE },
     { name: `${id}/root-cert`, path: rootCertFile, mode: PUBLIC },
   ]);
-  return [...files, { name: LOG_KEY, path: logKeyFile(config), mode: PRIVATE }];
+  return [
+    ...files,
+    { name: LOG_KEY, path: logKeyFile(config), mode: PRIVATE },
+    { name: SECRET, path: clusterSecretFile(config), mode: PRIVATE },
+  ];
 }
 
 function sealFiles(config: Places, passphrase: string): Uint8Array {
@@ -172,6 +178,8 @@ function missingFiles(
     const present = readIfPresent(path);
     if (content === undefined || present === content) return [];
     if (present === undefined) return [{ path, content, mode }];
+    // It may have been rotated since the backup. The next start checks that it fits the database.
+    if (name === SECRET) return [];
     throw new OperatorError(`${path} already exists with different contents; move it away`);
   });
 }

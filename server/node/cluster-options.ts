@@ -1,5 +1,5 @@
-// Derives the options for gossip, the peer channel and node keys from the configuration and the CA.
-// Invariant: everything that the nodes of a cluster must share is derived from the CA key alone.
+// Derives the options for gossip, the peer channel and node keys from the configuration.
+// Invariant: everything that the nodes of a cluster must share is derived from the cluster secret.
 
 import type { AttestationRoots } from '../../core/contract/attestation.ts';
 import type { DigestKey } from '../../core/crdt/digest.ts';
@@ -13,8 +13,8 @@ import { fingerprints } from '../../io/config/fingerprints.ts';
 import type { Config, GossipConfig } from '../../io/config/index.ts';
 import { ownUrl } from '../../io/config/peer-address.ts';
 import { parseListenAddress } from '../../io/config/setting/address.ts';
+import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import { readDescriptor } from '../../io/identity/descriptor.ts';
-import type { CertificateAuthority } from '../ca/ca.ts';
 import { GOSSIP_PATHS } from '../peer/paths.ts';
 
 /**
@@ -44,7 +44,7 @@ export function ownNames({ baseUrl, gossip, admin }: Config, hostname: string): 
 
 export function gossipOptions(
   config: GossipConfig,
-  authority: CertificateAuthority,
+  secret: ClusterSecret,
   self: NodeDescriptor,
 ): GossipOptions {
   return {
@@ -60,7 +60,7 @@ export function gossipOptions(
     ownershipTtlMs: config.ownershipTtlSecs * 1000,
     tombstoneTtlMs: config.tombstoneTtlSecs * 1000,
     clockToleranceMs: config.clockSkewToleranceSecs * 1000,
-    digestKey: digestKey(authority),
+    digestKey: digestKey(secret),
   };
 }
 
@@ -78,15 +78,15 @@ export function channelLimits(config: GossipConfig): ChannelLimits {
 export function sharedFingerprints(
   config: Config,
   roots: AttestationRoots | undefined,
-  authority: CertificateAuthority,
+  secret: ClusterSecret,
 ): Fingerprints {
   const { apple: appleRoots = [], step: stepRoots = [], tpm: tpmRoots = [] } = roots ?? {};
   const attestation = { ...config.attestation, appleRoots, stepRoots, tpmRoots };
-  return fingerprints({ ...config, attestation }, authority.deriveSecret('shared settings'));
+  return fingerprints({ ...config, attestation }, secret.key('shared settings'));
 }
 
 /** The key of the digests with which nodes compare their state. */
-export function digestKey(authority: CertificateAuthority): DigestKey {
-  const view = new DataView(authority.deriveSecret('cluster state digest').slice().buffer);
+export function digestKey(secret: ClusterSecret): DigestKey {
+  const view = new DataView(secret.key('digest').buffer);
   return [view.getUint32(0), view.getUint32(4), view.getUint32(8), view.getUint32(12)];
 }

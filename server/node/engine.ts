@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeOptions } from '../../core/contract/akamu.ts';
 import type { WebRequest } from '../../core/contract/input.ts';
 import { LOG_CA } from '../../core/contract/log.ts';
-import { defaultCa, type Policy } from '../../core/contract/policy.ts';
+import type { Policy } from '../../core/contract/policy.ts';
 import type { Primitives } from '../../core/contract/primitives.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { GossipOptions } from '../../core/gossip/gossip.ts';
@@ -37,6 +37,7 @@ import { type CaFiles, readCaFiles } from './authorities.ts';
 import { buildList } from './crl-source.ts';
 import { loadIdentity } from './identity.ts';
 import { type ClusterOptions, joinCluster, leaveCluster, type Membership } from './join.ts';
+import type { NodeSecret } from './node-secret.ts';
 import type { OwnCertificate } from './own-certificate.ts';
 import { type Authorities, authorityOf } from './policy.ts';
 import { createRotation, type KeyRotation } from './rotation.ts';
@@ -79,6 +80,7 @@ export interface EngineOptions {
   readonly open: (options: { readonly mustExist: boolean }) => Promise<Store>;
   readonly primitives: Primitives;
   readonly authorities: Authorities;
+  readonly secret: NodeSecret;
   readonly validator: Validator;
   readonly log: Log;
   readonly audited: Ports['audited'];
@@ -266,13 +268,13 @@ export class Engine {
     const store = await this.#options.open(options);
     let membership: Membership | undefined;
     try {
-      const { cluster } = this.#options;
+      const { cluster, secret } = this.#options;
       const running = (): Running | undefined => {
         return this.#running?.store === store ? this.#running : undefined;
       };
       membership =
         cluster &&
-        (await joinCluster(store, cluster, {
+        (await joinCluster(store, cluster, secret, {
           died: (error) => running()?.driver.fail(error),
           outdated: (later) => running()?.rotation?.renew(later),
         }));
@@ -289,7 +291,7 @@ export class Engine {
     const { authorities, primitives, validator, log, audited, watch } = this.#options;
     const boot = new Uint8Array(randomBytes(4));
     const identity = await loadIdentity(store, toHex(boot), membership?.descriptor.node);
-    const issuing = authorities.get(defaultCa(this.#policy).id)!;
+    const secret = this.#options.secret.current;
     const notices = new Notices(log);
     const { node, door } = this.#makeNode(toHex(boot), {
       ...identity,
@@ -299,9 +301,9 @@ export class Engine {
       nonces: {
         issuer: fromBase64Url(identity.node)!.slice(0, 8),
         boot,
-        key: issuing.deriveSecret('nonce tickets'),
+        key: secret.key('nonces'),
       },
-      sealingKey: issuing.deriveSecret('secrets in records'),
+      sealingKey: secret.key('records'),
     });
     const driver = new Driver(door, {
       now: hostNow,

@@ -9,7 +9,6 @@ import type { Channel, ChannelOptions } from '../../io/channel/channel.ts';
 import { openChannel } from '../../io/channel/open-channel.ts';
 import type { GossipConfig } from '../../io/config/index.ts';
 import type { SharedSettings } from '../../io/config/shared.ts';
-import { CLUSTER_SECRET_LABEL } from '../../io/identity/cluster-key.ts';
 import {
   makeNodeKeys,
   type NodeKeys,
@@ -21,10 +20,10 @@ import type { Log } from '../../io/log.ts';
 import type { Metrics } from '../../io/metrics.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { Store } from '../../io/store/store.ts';
-import type { CertificateAuthority } from '../ca/ca.ts';
 import { Calls, CopyRuns } from '../peer/calls.ts';
 import { Notices } from '../peer/peer-log.ts';
 import { channelLimits, gossipOptions } from './cluster-options.ts';
+import type { NodeSecret } from './node-secret.ts';
 import type { RotationOptions } from './rotation.ts';
 
 /** How long startup waits to find out whether this node is already running elsewhere. */
@@ -34,7 +33,6 @@ export interface ClusterOptions {
   readonly config: GossipConfig;
   /** Where other nodes find this one's admin listener. */
   readonly url: string;
-  readonly authority: CertificateAuthority;
   readonly log: Log;
   readonly metrics: Metrics;
   /** The settings that all nodes must share, from the active configuration. */
@@ -56,10 +54,11 @@ export interface Membership {
 export async function joinCluster(
   store: Store,
   options: ClusterOptions,
+  secret: NodeSecret,
   hooks: Required<Pick<ChannelOptions, 'died' | 'outdated'>>,
 ): Promise<Membership> {
-  const { config, authority, log, metrics } = options;
-  const clusterSecret = authority.deriveSecret(CLUSTER_SECRET_LABEL);
+  const { config, log, metrics } = options;
+  const clusterSecret = secret.current.key('membership');
   const notices = new Notices(log);
   const keep = (keys: NodeKeys): Promise<void> =>
     store.commit({ records: [], forget: [], meta: nodeKeyFacts(keys, clusterSecret) });
@@ -89,7 +88,7 @@ export async function joinCluster(
     get descriptor() {
       return channel.descriptor;
     },
-    gossip: gossipOptions(config, authority, keys.descriptor),
+    gossip: gossipOptions(config, secret.current, keys.descriptor),
     channel,
     calls,
     clusterSecret,

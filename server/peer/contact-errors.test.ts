@@ -44,7 +44,10 @@ test('a node that waits for a peer with another CA says so, and what to do', asy
     () => said,
   );
   assert.match(said, /^not ready: waiting for the first sync with a peer\n/);
-  assert.match(said, `${other.url}: the peer has a different CA; give both nodes the same key.pem`);
+  assert.match(
+    said,
+    `${other.url}: the peer has a different CA or cluster secret; give both nodes the same key.pem`,
+  );
   await node.logged(/no KEM key for peer, skipping .*the peer has a different CA/);
   assert.match((await reasons(node))[other.url]!, 'a different CA');
 });

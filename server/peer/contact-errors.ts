@@ -5,7 +5,8 @@
 const MAX_URLS = 512;
 
 export const OTHER_CA: string =
-  'the peer has a different CA; give both nodes the same key.pem, or remove it from [gossip] peers';
+  'the peer has a different CA or cluster secret; give both nodes the same key.pem and ' +
+  'cluster-secret.pem, or remove it from [gossip] peers';
 export const OTHER_NODE =
   'a different node responds at this URL; give each node its own advertise_url';
 

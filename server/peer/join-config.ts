@@ -1,6 +1,6 @@
 // Fetches the shared settings that a joining node needs from a running one, and diagnoses the
 // failure if something else responds. The request changes nothing on that node, and the response is
-// used only if it comes from a holder of the CA key.
+// used only if it comes from a holder of the cluster secret.
 
 import { NODE_ID_HEADER } from '../../io/channel/channel.ts';
 import { concludeJoinRequest, makeJoinRequest } from '../../io/channel/join-config.ts';
@@ -63,7 +63,10 @@ function refusalIn({ status, headers, body }: PeerResponse): string | undefined 
   if (words.startsWith('this node')) return `it responded: ${words}`;
   if (headers[NODE_ID_HEADER.toLowerCase()] === undefined) return undefined;
   if (status !== 404) return `it returned HTTP ${status}: ${words}`;
-  return 'its CA key differs from the one on this machine; copy the CA files from that node';
+  return (
+    'its CA key or cluster secret differs from the one on this machine; copy the CA files from ' +
+    'that node, including cluster-secret.pem'
+  );
 }
 
 function toldIn(url: string, read: () => unknown): Told {

@@ -9,8 +9,9 @@ import { stringify } from 'smol-toml';
 import { setAt, tableOf } from '../../io/config/edit.ts';
 import { fileSettings } from '../../io/config/file-settings.ts';
 import type { LoadedConfig } from '../../io/config/index.ts';
-import { LOG_KEY_HERE, placesHere } from '../../io/config/joined.ts';
+import { LOG_KEY_HERE, placesHere, SECRET_HERE } from '../../io/config/joined.ts';
 import { logKeyFile } from '../../io/config/log-settings.ts';
+import { clusterSecretFile } from '../../io/config/secret-file.ts';
 import { readFileBytes } from '../../io/files/operator-file.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { caPaths } from '../ca/config.ts';
@@ -21,6 +22,7 @@ import type { Invitation } from './bundle.ts';
 const OF_THIS_NODE = [
   ['database'],
   ['debug'],
+  ['server', 'cluster_secret_file'],
   ['gossip', 'peers'],
   ['gossip', 'advertise_url'],
   ['admin', 'bootstrap_operator_cert_file'],
@@ -59,6 +61,8 @@ export function invitationContent(loaded: LoadedConfig): Pick<Invitation, 'setti
     setAt(table, ['ca', index, 'root_cert_file'], undefined);
     if (existsSync(ca.rootCertFile)) carry(ca.rootCertFile, root);
   }
+  const secret = clusterSecretFile(config);
+  if (existsSync(secret)) carry(secret, SECRET_HERE);
   const logKey = logKeyFile(config);
   if (config.mtc.enabled || existsSync(logKey)) carry(logKey, LOG_KEY_HERE);
   for (const path of OF_THIS_NODE) setAt(table, path, undefined);

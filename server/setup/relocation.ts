@@ -18,6 +18,7 @@ import { type Change, withSettings } from '../../io/config/edit.ts';
 import { type FileSetting, fileSettings } from '../../io/config/file-settings.ts';
 import type { LoadedConfig } from '../../io/config/index.ts';
 import { indexToml } from '../../io/config/locate.ts';
+import { SECRET_FILE_NAME } from '../../io/config/secret-file.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { dropPending, pendingPath, settle } from '../ca/durable-files.ts';
 import { votesFile } from '../issuance-log/vote-file.ts';
@@ -94,7 +95,8 @@ function withCompanions({ path, use }: FileSetting, file: string): readonly stri
   // After a crash, the write-ahead log holds the latest commits.
   if (path[0] === 'database') return [file, `${file}-wal`];
   if (path.at(-1) !== 'key_file') return [file];
-  return [file, join(dirname(file), 'log-key.pem'), votesFile(dirname(file))];
+  const folder = dirname(file);
+  return [file, join(folder, SECRET_FILE_NAME), join(folder, 'log-key.pem'), votesFile(folder)];
 }
 
 function requireRoom({ from, to }: Move, { path, use }: FileSetting): void {

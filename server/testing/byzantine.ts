@@ -7,9 +7,9 @@ import type { Json } from '../../core/lib/json.ts';
 import { BOOT_HEADER, type Channel, NODE_ID_HEADER, type Sent } from '../../io/channel/channel.ts';
 import { openChannel } from '../../io/channel/open-channel.ts';
 import { REFUSALS } from '../../io/channel/refusal.ts';
-import { CLUSTER_SECRET_LABEL } from '../../io/identity/cluster-key.ts';
 import { makeNodeKeys } from '../../io/identity/node-keys.ts';
 import { openCa } from '../ca/ca.ts';
+import { firstSecret } from '../ca/cluster-secret-file.ts';
 import { PeerClient, type PeerResponse } from '../peer/https-client.ts';
 import { GOSSIP_PATHS, type GossipPathName } from '../peer/paths.ts';
 import { configOf } from './member.ts';
@@ -35,7 +35,7 @@ export class Liar {
     this.#channel = openChannel({
       // Nobody listens there: it only calls.
       keys: makeNodeKeys('http://127.0.0.1:9', Date.now()),
-      clusterSecret: authority.deriveSecret(CLUSTER_SECRET_LABEL),
+      clusterSecret: firstSecret(authority.issuer.key).key('membership'),
       nowMs: Date.now,
       limits: LIMITS,
     });

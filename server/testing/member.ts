@@ -18,8 +18,9 @@ import { createMetrics, type Metrics } from '../../io/metrics.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Validator } from '../../io/validate/validator.ts';
 import { FirstLogin } from '../admin/first-login.ts';
-import { HOST_LABEL, hostProof } from '../admin/host-proof.ts';
+import { hostProof } from '../admin/host-proof.ts';
 import { type CertificateAuthority, type OpenedCa, openCa } from '../ca/ca.ts';
+import { firstSecret, readSecretFile } from '../ca/cluster-secret-file.ts';
 import { openConsole } from '../console/console.ts';
 import { adminServer } from '../http/admin.ts';
 import { gossipListener } from '../http/admin-listener.ts';
@@ -33,6 +34,7 @@ import { AuditFile } from '../node/audit-file.ts';
 import { AuditLog } from '../node/audit-log.ts';
 import { Engine } from '../node/engine.ts';
 import type { Reloaded } from '../node/live-config.ts';
+import { NodeSecret } from '../node/node-secret.ts';
 import { policyOf } from '../node/policy.ts';
 import { openReader, openStore } from '../node/store.ts';
 import { auditChain } from '../records/audit.ts';
@@ -90,6 +92,7 @@ export class Member {
   readonly first: FirstLogin;
   readonly audit: AuditLog;
   readonly authority: CertificateAuthority;
+  readonly secret: NodeSecret;
   readonly metrics: () => string;
   readonly #server: Server;
   readonly #reader: Reader;
@@ -107,6 +110,7 @@ export class Member {
       first: FirstLogin;
       audit: AuditLog;
       authority: CertificateAuthority;
+      secret: NodeSecret;
       reader: Reader;
       statistics: StatisticsService;
       authorities: Map<string, OpenedCa>;
@@ -119,6 +123,7 @@ export class Member {
     this.first = parts.first;
     this.audit = parts.audit;
     this.authority = parts.authority;
+    this.secret = parts.secret;
     this.#server = parts.server;
     this.#reader = parts.reader;
     this.#statistics = parts.statistics;
@@ -154,6 +159,11 @@ export class Member {
       random: (length) => new Uint8Array(randomBytes(length)),
     });
     const authorities = new Map([['default', authority]]);
+    const secretFile = join(directory, `${name}-secret.pem`);
+    const secret = new NodeSecret(secretFile, {
+      secret: readSecretFile(secretFile)?.secret ?? firstSecret(authority.issuer.key),
+      caKeyIds: [...authority.keyIds],
+    });
     const eabKeys = new Map(Object.entries(options.eabKeys ?? {}));
     const policy = { ...policyOf(config, authorities, Date.now()), eabKeys };
     const metrics = createMetrics(() => ({
@@ -168,7 +178,6 @@ export class Member {
     const cluster = gossip && {
       config: { ...GOSSIP, ...gossip },
       url: gossip.advertiseUrl ?? url,
-      authority,
       log,
       metrics,
       settings: () => sharedSettings(config),
@@ -178,6 +187,7 @@ export class Member {
         open: (how) => openStore(database, how),
         primitives: createPrimitives({ readCsr, readCertificate, judgeSpki: readPublicKey }),
         authorities,
+        secret,
         validator: options.validator ?? ALWAYS_PROVEN,
         log,
         audited: audit.audited,
@@ -203,7 +213,7 @@ export class Member {
         readMailAnswer: async () => ({ ok: false, reason: 'this node reads no mails' }) as const,
       },
       pages: openConsole(() => ({ caName: 'Test CA' })),
-      secret: (label: string) => authority.deriveSecret(label),
+      secret: () => secret.current,
       settings: () => config.admin,
     };
     const gossipPaths = gossipListener(views, log, metrics);
@@ -221,6 +231,7 @@ export class Member {
       lines,
       first,
       authority,
+      secret,
       audit,
       reader,
       statistics,
@@ -239,9 +250,9 @@ export class Member {
     return Number(new URL(this.url).port);
   }
 
-  /** The header with which the command line proves that it can read the CA key. */
+  /** The header with which the command line proves that it can read the cluster secret. */
   asHost(method: string, target: string, body = ''): { readonly Authorization: string } {
-    const key = this.authority.deriveSecret(HOST_LABEL);
+    const key = this.secret.current.key('host');
     return { Authorization: hostProof(key, { method, target, body }, Date.now()) };
   }
 

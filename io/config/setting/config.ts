@@ -118,6 +118,7 @@ export interface ServerConfig {
   readonly caaIdentities: readonly string[];
   readonly ariRetryAfterSecs: number;
   readonly ariExplanationUrl: string | undefined;
+  readonly clusterSecretFile: string | undefined;
   readonly auditLogFile: string | undefined;
   readonly auditSyslog: string | undefined;
   readonly trustedProxies: readonly string[];

@@ -220,6 +220,15 @@ export const SERVER: Keys<ServerConfig> = {
     example: 'https://ca.example.com/renewal',
     doc: 'Web page that explains why early renewal is suggested (RFC 9773 §4.2).',
   },
+  cluster_secret_file: {
+    type: 'text',
+    format: 'path',
+    optional: true,
+    example: '/var/lib/akamu/cluster-secret.pem',
+    doc:
+      'Where this node keeps the cluster secret. Default: cluster-secret.pem next to the CA key. ' +
+      'Set it if that directory is read-only.',
+  },
   audit_log_file: {
     type: 'text',
     format: 'path',

@@ -1,0 +1,129 @@
+// The cluster secret of a running node: finds it at startup, saves it so that it outlives the CA key
+// that it came from, and holds its current value.
+// Invariant: a node never starts with a secret other than the one that its database was used with,
+// or a later rotation of that.
+
+import { renameSync } from 'node:fs';
+import type { Config } from '../../io/config/index.ts';
+import { clusterSecretFile } from '../../io/config/secret-file.ts';
+import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
+import type { Log } from '../../io/log.ts';
+import { OperatorError } from '../../io/operator-error.ts';
+import type { Store } from '../../io/store/store.ts';
+import {
+  firstSecret,
+  readSecretFile,
+  type SavedSecret,
+  writeSecretFile,
+} from '../ca/cluster-secret-file.ts';
+import type { Authorities } from './policy.ts';
+import { databaseName } from './store.ts';
+
+/** The metadata entry with the fingerprint of the secret that the database was last used with. */
+const FINGERPRINT = 'cluster-secret';
+
+export const MAKE_WRITABLE: string =
+  'make its directory writable, or set [server] cluster_secret_file to a writable path';
+
+export class NodeSecret {
+  readonly file: string;
+  #current: ClusterSecret;
+  readonly #caKeyIds: readonly string[];
+
+  constructor(file: string, { secret, caKeyIds }: SavedSecret) {
+    this.file = file;
+    this.#current = secret;
+    this.#caKeyIds = caKeyIds;
+  }
+
+  get current(): ClusterSecret {
+    return this.#current;
+  }
+
+  /** Takes over the rotations of another copy of the secret, in memory. */
+  adopt(other: ClusterSecret): void {
+    this.#current = this.#current.merge(other);
+  }
+
+  /** Writes the file, unless it is up to date. Throws if it cannot be written. */
+  save(): void {
+    const saved = readSecretFile(this.file);
+    // Nodes on one host may share the file, and another may have written a later rotation.
+    const secret = saved === undefined ? this.#current : this.#current.merge(saved.secret);
+    const caKeyIds = [...new Set([...(saved?.caKeyIds ?? []), ...this.#caKeyIds])];
+    const isSame =
+      saved?.caKeyIds.length === caKeyIds.length &&
+      JSON.stringify(saved.secret.encode()) === JSON.stringify(secret.encode());
+    if (!isSame) writeSecretFile(this.file, { secret, caKeyIds });
+  }
+
+  /** The metadata that binds a database to the current secret. */
+  get metadata(): Map<string, string> {
+    return new Map([[FINGERPRINT, this.#current.fingerprint]]);
+  }
+
+  /** Saves the secret and binds the database to it. Call after startup has succeeded. */
+  async remember(store: Store, log: Log): Promise<void> {
+    try {
+      this.save();
+    } catch (error) {
+      log.warn('ca', 'cannot save the cluster secret, so it still depends on the CA key', {
+        file: this.file,
+        reason: (error as Error).message,
+        fix: MAKE_WRITABLE,
+      });
+    }
+    await store.commit({ records: [], forget: [], meta: this.metadata });
+  }
+}
+
+/** Picks the saved secret, or else a CA key's. Rejects with an OperatorError that names the fix. */
+export async function openSecret(
+  config: Config,
+  store: Pick<Store, 'meta'>,
+  authorities: Authorities,
+  log: Log,
+): Promise<NodeSecret> {
+  const file = clusterSecretFile(config);
+  const saved = readSecretFile(file);
+  const fingerprint = (await store.meta()).get(FINGERPRINT);
+  const cas = [...config.ca]
+    .sort((a, b) => Number(b.isDefault) - Number(a.isDefault))
+    .map(({ id }) => authorities.get(id)!);
+  const caKeyIds = cas.flatMap(({ keyIds }) => [...keyIds]);
+  if (saved !== undefined) {
+    const isOfThisCa = saved.caKeyIds.some((id) => caKeyIds.includes(id));
+    const fits = fingerprint === undefined ? isOfThisCa : saved.secret.includes(fingerprint);
+    if (fits) return new NodeSecret(file, { secret: saved.secret, caKeyIds });
+    if (isOfThisCa || saved.secret.generation > 0) throw mismatch(config, file, fingerprint);
+  }
+  // If the file could never be written, a former default CA may still supply the secret.
+  const source = cas.find(({ issuer }) => {
+    return fingerprint === undefined || firstSecret(issuer.key).includes(fingerprint);
+  });
+  if (source === undefined) throw mismatch(config, file, fingerprint);
+  if (saved !== undefined) setAside(file, saved.secret, log);
+  return new NodeSecret(file, { secret: firstSecret(source.issuer.key), caKeyIds });
+}
+
+/** Keeps the file of a CA that has since been deleted or overwritten, under another name. */
+function setAside(file: string, { fingerprint }: ClusterSecret, log: Log): void {
+  const kept = `${file}.${fingerprint}.old`;
+  renameSync(file, kept);
+  log.warn('ca', 'the cluster secret belonged to a different CA; moved it away', { file, kept });
+}
+
+function mismatch(config: Config, file: string, fingerprint: string | undefined): OperatorError {
+  if (fingerprint === undefined) {
+    return new OperatorError(
+      `${file} is the cluster secret of a different CA; copy the file from a node of this ` +
+        'cluster, or move it away if this is the first node',
+    );
+  }
+  return new OperatorError(
+    `the database ${databaseName(config.database)} was used with a cluster secret that is not ` +
+      `in ${file}; copy that file from another node, or restore it from a backup. If this is a ` +
+      "new node that was started before it had the cluster's files, start it with an empty " +
+      'database',
+  );
+}
