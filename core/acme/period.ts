@@ -25,6 +25,10 @@ export function readPeriod(ca: CaPolicy, payload: JsonObject, nowMs: number): Pe
   const graceMs = graceOf(validityMs);
   const notBeforeMs = wholeSecond(optionalTime(payload, 'notBefore'));
   const notAfterMs = wholeSecond(optionalTime(payload, 'notAfter'));
+  if (notBeforeMs === undefined && validFromMs > nowMs + graceMs) {
+    const detail = `the CA certificate is not valid until ${formatTime(validFromMs)}`;
+    throw problem('serverInternal', detail, { status: 503 });
+  }
   if (notBeforeMs !== undefined) {
     if (Math.abs(notBeforeMs - nowMs) > validityMs) {
       throw malformed('"notBefore" is too far from the current time');

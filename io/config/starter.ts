@@ -11,6 +11,8 @@ export interface Answers {
   readonly host: string;
   readonly caName: string;
   readonly organization: string;
+  /** The only domains and networks that the CA can certify; any if absent or empty. */
+  readonly nameConstraints?: readonly string[];
   /** In CIDR notation. */
   readonly networks: readonly string[];
   /** The wildcard address: `0.0.0.0` or `::`. */
@@ -47,7 +49,7 @@ ${isTrial ? '' : plainListener(listener)}
 # The CA is created on the first start. Its name cannot be changed afterwards.
 common_name = ${toml(caName)}
 organization = ${toml(organization)}
-${isTrial ? '' : `crl_url = ${toml(`http://${name}${plainPort}/ca/crl`)}\n`}
+${constraintLines(answers)}${isTrial ? '' : `crl_url = ${toml(`http://${name}${plainPort}/ca/crl`)}\n`}
 # Certificate lifetime. ACME clients renew automatically.
 #validity_days = 90
 
@@ -62,6 +64,13 @@ ${nodeAddress === undefined ? '' : clusterSections(nodeAddress)}
 # Use PostgreSQL or MariaDB instead of SQLite. Each node needs its own database.
 #[database]
 #url = "postgres://akamu:PASSWORD@db.example.com/akamu?sslmode=verify-full"
+`;
+}
+
+function constraintLines({ nameConstraints = [] }: Answers): string {
+  if (nameConstraints.length === 0) return '';
+  return `# Clients reject certificates for other names. Adding one later takes a new root.
+name_constraints = [${nameConstraints.map(toml).join(', ')}]
 `;
 }
 

@@ -113,14 +113,6 @@ export function smallIntegerOf(value: DerValue, what: string): number {
   return magnitude.reduce((sum, octet) => sum * 256 + octet, 0);
 }
 
-export function booleanOf(value: DerValue, what: string): boolean {
-  const [octet] = value.content;
-  if (value.content.length !== 1 || (octet !== 0 && octet !== 0xff)) {
-    throw new DerError(`${what} is not a DER boolean`);
-  }
-  return octet === 0xff;
-}
-
 /** The octets of a BIT STRING that holds whole octets (keys and signatures do). */
 export function wholeBitsOf(value: DerValue, what: string): Uint8Array {
   if (value.content[0] !== 0) throw new DerError(`${what} is not a whole number of bytes`);

@@ -27,7 +27,6 @@ import {
   unsignedInteger,
 } from './der.ts';
 import {
-  booleanOf,
   childrenOf,
   DerError,
   DerReader,
@@ -88,8 +87,6 @@ const REFUSED_VALUES: readonly [what: string, read: () => unknown, pattern: RegE
   ['a negative integer', () => unsignedOf(value('0201ff'), 'n'), /negative/],
   ['a padded integer', () => unsignedOf(value('02020001'), 'n'), /unnecessary leading zeros/],
   ['a large small integer', () => smallIntegerOf(value('02050080000000'), 'n'), /too large/],
-  ['a boolean of another octet', () => booleanOf(value('010101'), 'b'), /not a DER boolean/],
-  ['a boolean of two octets', () => booleanOf(value('0102ffff'), 'b'), /not a DER boolean/],
   ['a key of 7 bits', () => wholeBitsOf(value('03020100'), 'k'), /whole number of bytes/],
   ['a BIT STRING without octets', () => wholeBitsOf(value('0300'), 'k'), /whole number/],
   ['named bits without octets', () => namedBitsOf(value('0300'), 'u'), /named bits/],

@@ -130,6 +130,7 @@ export function leafPolicy(config: CaConfig, limits: ChainLimits): LeafPolicy {
     validityDays,
     ...(purposes.length > 0 && { purposes }),
     needsEmptySubject: !limits.hasFreeSubject,
+    policies: limits.policies,
     ...(crlUrl !== undefined && { crlUrl }),
     ...(ocspUrl !== undefined && { ocspUrl }),
     ...(issuerUrl !== undefined && { issuerUrl }),

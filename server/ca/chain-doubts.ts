@@ -7,6 +7,7 @@ import { equalBytes } from '../../core/lib/bytes.ts';
 import { type Certificate, subjectOf } from '../x509/certificate.ts';
 import { findExtension, readBasicConstraints } from '../x509/extension-reader.ts';
 import { readPublicKey } from '../x509/public-key.ts';
+import { requiredPolicies } from './chain-policies.ts';
 
 /** A warning: Akamu can work with this, but clients may not. */
 export interface Doubt {
@@ -23,6 +24,7 @@ export function chainDoubts(chain: readonly Certificate[], nowMs: number): reado
       lengthDoubt(certificate, below),
       keyDoubt(certificate),
       nameDoubt(certificate, chain[below + 1]),
+      below === 0 ? policyDoubt(chain) : undefined,
     ];
     const whose = `the certificate of ${subjectOf(certificate)}`;
     return found.flatMap((each) =>
@@ -63,6 +65,13 @@ function lengthDoubt({ extensions }: Certificate, below: number): Doubt | undefi
   if (most === undefined || most >= below) return undefined;
   const message = `allows ${most} intermediate CAs below it but has ${below}, so clients reject the chain`;
   return { message, fix: 'reissue it with a larger pathLenConstraint' };
+}
+
+function policyDoubt(chain: readonly Certificate[]): Doubt | undefined {
+  if (requiredPolicies(chain)?.length !== 0) return undefined;
+  const message =
+    'has no certificate policy that its chain accepts, although the chain requires one';
+  return { message, fix: 'reissue it with a policy that its parent certificates allow' };
 }
 
 function keyDoubt({ spki }: Certificate): Doubt | undefined {

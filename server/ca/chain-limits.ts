@@ -18,6 +18,7 @@ import type { Certificate } from '../x509/certificate.ts';
 import { findExtension } from '../x509/extension-reader.ts';
 import { GENERAL_NAME } from '../x509/extensions.ts';
 import { dottedOid, OID, type OidName } from '../x509/oids.ts';
+import { requiredPolicies } from './chain-policies.ts';
 
 export interface ChainLimits {
   /** One for each certificate that has constraints on DNS names or addresses. */
@@ -25,6 +26,8 @@ export interface ChainLimits {
   /** Whether a leaf may have a subject; false if the chain constrains subjects. */
   readonly hasFreeSubject: boolean;
   readonly allowsPurpose: (purpose: OidName | DottedOid) => boolean;
+  /** The certificate policies that leaves must carry, if any. */
+  readonly policies: readonly DottedOid[] | undefined;
 }
 
 /** The intersection of these certificates' constraints. Throws Refusal or DerError. */
@@ -42,6 +45,7 @@ export function chainLimits(chain: readonly Certificate[]): ChainLimits {
     hasFreeSubject: constraints.every(({ hasSubjects }) => !hasSubjects),
     allowsPurpose: (purpose) =>
       purposes.every((some) => some.has(dottedOid(purpose)) || some.has(OID.anyExtendedKeyUsage)),
+    policies: requiredPolicies(chain),
   };
 }
 

@@ -5,7 +5,7 @@
 
 import { createPublicKey, X509Certificate } from 'node:crypto';
 import { equalBytes } from '../../core/lib/bytes.ts';
-import { type Certificate, issuerOf, subjectOf } from '../x509/certificate.ts';
+import { type Certificate, isSelfIssued, issuerOf, subjectOf } from '../x509/certificate.ts';
 import { isSameName } from '../x509/name.ts';
 import { readPublicKey } from '../x509/public-key.ts';
 import { attempt } from '../x509/refusal.ts';
@@ -16,6 +16,8 @@ import {
 } from '../x509/signature-algorithm.ts';
 import { chainDoubts, type Doubt } from './chain-doubts.ts';
 import { CaError, type CaPaths, rootBeside } from './config.ts';
+
+export { isSelfIssued };
 
 export interface Chain {
   /** The known parent certificates, nearest first. */
@@ -66,11 +68,6 @@ export function isSignedBy(lower: Certificate, upper: Certificate): boolean {
   } catch {
     return false;
   }
-}
-
-/** A root names itself as issuer. */
-export function isSelfIssued(certificate: Certificate): boolean {
-  return equalBytes(certificate.issuer, certificate.subject);
 }
 
 function certificatesAbove(

@@ -7,8 +7,7 @@ import { readCertificates, readPrivateKey } from '../../io/files/credentials.ts'
 import { FileError } from '../../io/files/operator-file.ts';
 import { fromPem } from '../../io/files/pem.ts';
 import { type Certificate, parseCertificate } from '../x509/certificate.ts';
-import { findExtension, readBasicConstraints, readKeyUsage } from '../x509/extension-reader.ts';
-import { KEY_USAGE } from '../x509/extensions.ts';
+import { allowsUsage, findExtension, readBasicConstraints } from '../x509/extension-reader.ts';
 import { type Issuer, makeIssuer } from '../x509/issuer.ts';
 import { type CaKey, readCaKey } from '../x509/keys.ts';
 import { attempt } from '../x509/refusal.ts';
@@ -91,11 +90,8 @@ export function checkIssuing(
   if (constraints === undefined || !readBasicConstraints(constraints.value).ca) {
     throw new CaError(`${path}: not a CA certificate (basicConstraints must have CA:TRUE)`);
   }
-  // Without the extension, all usages are allowed (RFC 5280 §6.1.4 (n)).
-  const usage = findExtension(extensions, 'keyUsage');
-  const bits = usage === undefined ? undefined : readKeyUsage(usage.value);
   for (const name of ['keyCertSign', 'crlSign'] as const) {
-    if (bits?.includes(KEY_USAGE[name]) === false) {
+    if (!allowsUsage(extensions, name)) {
       throw new CaError(
         `${path}: the certificate's keyUsage is missing ${name}; reissue it with that usage`,
       );

@@ -28,6 +28,8 @@ export interface CaConfig extends KeyAccess {
   readonly caValidityYears: number;
   readonly commonName: string;
   readonly organization?: string;
+  /** For a new CA: the only domains and networks that it may certify. */
+  readonly nameConstraints?: readonly string[];
   readonly crlUrl?: string;
   readonly ocspUrl?: string;
   /** Where clients can fetch the issuing certificate. */

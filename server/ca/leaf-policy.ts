@@ -8,6 +8,7 @@ import type { CertificateTerms, DottedOid, LeafKeyUsage } from '../../core/contr
 import { DAY_MS } from '../../core/lib/time.ts';
 import {
   authorityInfoAccess,
+  certificatePolicies,
   crlDistributionPoints,
   KEY_USAGE,
   noRevAvail,
@@ -30,6 +31,8 @@ export interface LeafPolicy extends Addresses {
   readonly purposes?: readonly OidName[];
   /** The chain constrains subjects, which an empty one always satisfies (RFC 5280 §4.2.1.10). */
   readonly needsEmptySubject?: boolean;
+  /** The certificate policies that the chain requires. */
+  readonly policies?: readonly DottedOid[] | undefined;
   /** The terms of the order's profile. */
   readonly terms?: CertificateTerms;
 }
@@ -110,6 +113,11 @@ export function fittingNames(names: readonly Identifier[]): readonly string[] {
   // Some programs would mistake a serial number with a dot for a host name.
   const devices = serials.filter((serial) => !serial.includes('.'));
   return (hosts.length > 0 ? hosts : devices).filter((text) => text.length <= MAX_NAME_PART);
+}
+
+/** The certificatePolicies extension, if the chain requires one. */
+export function policyClaims({ policies = [] }: Pick<LeafPolicy, 'policies'>): Uint8Array[] {
+  return policies.length === 0 ? [] : [certificatePolicies(...policies)];
 }
 
 /**

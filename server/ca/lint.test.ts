@@ -122,6 +122,14 @@ const ownKeyId = good.extensions[3]!;
 const lengthy = { policy: { ...POLICY, validityDays: 10 } };
 
 const CASES: readonly [check: string, what: string, found: () => readonly string[]][] = [
+  [
+    'the extensions match the profile',
+    'a missing policy',
+    () => {
+      const policy = { ...POLICY, policies: ['1.2.3'] } as const;
+      return lintLeaf(signCertificate(good, caKey), { ...expected, policy });
+    },
+  ],
   ['the version is 3', 'version 2', () => raw({ version: explicit(0, integer(1)) })],
   ['the serial number is positive', 'serial 0', () => failures({ serial: Uint8Array.of(0) })],
   [
@@ -294,7 +302,7 @@ test('the public key of somebody else is caught', () => {
 
 test('what cannot be parsed is caught: negative serials, doubled extensions, no DER', () => {
   const negative = encode(TAG.integer, Uint8Array.of(0x80));
-  assert.match(raw({ serial: negative })[0]!, /the certificate can be parsed .*negative/);
+  assert.is(raw({ serial: negative })[0], 'the serial number is positive');
   const twice = failures({ extensions: [...good.extensions, good.extensions[0]!] });
   assert.match(twice[0]!, /the certificate can be parsed \(it has extension 2\.5\.29\.15 twice\)/);
   assert.match(lintLeaf(new Uint8Array(), expected)[0]!, /the certificate can be parsed/);

@@ -31,6 +31,7 @@ import {
   leafPurposes,
   leafSubject,
   pointers,
+  policyClaims,
   validityMsOf,
 } from './leaf-policy.ts';
 import { leewayMs } from './profile.ts';
@@ -49,7 +50,7 @@ type Check = (certificate: Certificate, expected: Expectation) => boolean;
 /** The checks, cheapest first, each keyed by the statement that it verifies. */
 export const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['the version is 3', ({ version }) => version === 3],
-  ['the serial number is positive', ({ serial }) => /[1-9a-f]/.test(serial)],
+  ['the serial number is positive', ({ serial }) => /^0*[1-9a-f]/.test(serial)],
   ['the serial number is at most 20 bytes', ({ serial }) => serialBytes(serial) <= 20],
   [
     'both signature algorithms match the CA key',
@@ -146,7 +147,8 @@ function hasProfileExtensions({ extensions }: Certificate, { policy }: Expectati
     'subjectAltName',
   ];
   return (
-    extensions.length === wanted.length + pointers(policy).length &&
+    extensions.length === wanted.length + pointers(policy).length + policyClaims(policy).length &&
+    policyClaims(policy).every((claim) => holds(extensions, claim)) &&
     wanted.every((name) => findExtension(extensions, name) !== undefined)
   );
 }

@@ -193,5 +193,6 @@ function caParts(config: CaConfig, door: CaDoor, commonName: string, key: CaKey)
     notBeforeMs,
     notAfterMs: notBeforeMs + lifetimeMs(config),
     publicKey: key.publicKey,
+    permittedNames: config.nameConstraints,
   };
 }

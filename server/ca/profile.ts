@@ -6,7 +6,7 @@
 import { createHmac, hash } from 'node:crypto';
 import type { IssueRequest } from '../../core/contract/issuance.ts';
 import { toUtf8 } from '../../core/lib/bytes.ts';
-import { graceOf, lasting } from '../../core/lib/time.ts';
+import { formatTime, graceOf, lasting } from '../../core/lib/time.ts';
 import type { CertificatePlan } from '../x509/certificate.ts';
 import type { Csr } from '../x509/csr.ts';
 import {
@@ -31,7 +31,9 @@ import {
   leafPurposes,
   leafSubject,
   pointers,
+  policyClaims,
 } from './leaf-policy.ts';
+import { nameConstraints } from './name-constraints.ts';
 
 export interface Validity {
   readonly notBeforeMs: number;
@@ -44,6 +46,8 @@ export interface CaPlanParts extends Validity {
   /** DER names. */
   readonly subject: Uint8Array;
   readonly publicKey: PublicKey;
+  /** The only domains and networks that the CA may certify; any if absent or empty. */
+  readonly permittedNames?: readonly string[] | undefined;
 }
 
 const SECOND_MS = 1000;
@@ -83,6 +87,7 @@ export function planLeaf(
       authorityKeyIdentifier(issuer.keyId),
       subjectAltName(request.identifiers, isEmptyName(subject) ? 'critical' : 'not critical'),
       ...pointers(policy),
+      ...policyClaims(policy),
     ],
   };
 }
@@ -107,6 +112,10 @@ export function leafValidity(
   if (wanted > limit + leewayMs(validityMs)) {
     const detail = `notAfter exceeds this CA's maximum validity of ${lasting(validityMs)}`;
     return { ok: false, problem: 'badCSR', detail };
+  }
+  if (wanted <= issuerStart) {
+    const detail = `the CA certificate is not valid until ${formatTime(issuerStart)}; check the clock, or wait`;
+    return { ok: false, problem: 'serverInternal', detail };
   }
   if (wanted <= notBeforeMs) {
     return { ok: false, problem: 'badCSR', detail: 'notAfter must be after notBefore' };
@@ -148,7 +157,7 @@ export function positiveSerial(bytes: Uint8Array): Uint8Array {
 
 /** A self-signed root. */
 export function planRoot(parts: CaPlanParts): CertificatePlan {
-  const { publicKey, ...rest } = parts;
+  const { publicKey, permittedNames, ...rest } = parts;
   return {
     ...rest,
     issuer: parts.subject,
@@ -157,6 +166,7 @@ export function planRoot(parts: CaPlanParts): CertificatePlan {
       keyUsage(CA_KEY_USAGES),
       basicConstraintsCa(),
       subjectKeyIdentifier(keyIdOf(publicKey.bits)),
+      ...nameConstraints(permittedNames),
     ],
   };
 }
@@ -167,7 +177,7 @@ export function planIntermediate(
   root: Issuer,
   addresses: Addresses = {},
 ): CertificatePlan {
-  const { publicKey, ...rest } = parts;
+  const { publicKey, permittedNames, ...rest } = parts;
   return {
     ...rest,
     issuer: root.certificate.subject,
@@ -180,6 +190,8 @@ export function planIntermediate(
       authorityKeyIdentifier(root.keyId),
       certificatePolicies('anyPolicy'),
       ...pointers(addresses),
+      // Some clients ignore the constraints in a root.
+      ...nameConstraints(permittedNames),
     ],
   };
 }

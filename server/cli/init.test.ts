@@ -41,11 +41,21 @@ function written(): Config {
 test('an answer that cannot work is asked again, with the reason', async () => {
   const hosts = ['https://a.test', 'a.test:443', '*.a.test', 'a b', 'CA.corp.test'];
   const names = ['x'.repeat(65), 'House CA'];
+  const limits = ['a..b', 'other.test', 'Corp.test, 10.0.0.0/8'];
   const networks = ['10.0.0.1/8', '10.0.0.0/8, 9.9.9.9', 'all', '10.0.0.0/8 fd00::/8'];
-  const { code, err, asked } = await initWith(['maybe', 'no', ...hosts, ...names, ...networks]);
+  const { code, err, asked } = await initWith([
+    'maybe',
+    'no',
+    ...hosts,
+    ...names,
+    ...limits,
+    ...networks,
+  ]);
   assert.is(code, 0, err);
-  assert.is(asked.length, 13);
-  assert.is(err.match(/^fix: /gm)?.length, 9);
+  assert.is(asked.length, 16);
+  assert.is(err.match(/^fix: /gm)?.length, 11);
+  assert.match(err, "clients would reject the CA's own certificate for ca.corp.test");
+  assert.equal(written().ca[0]!.nameConstraints, ['corp.test', '10.0.0.0/8']);
   const { baseUrl, ca, server } = written();
   assert.equal(
     [baseUrl, ca[0]!.commonName, ca[0]!.organization, server.validationNetworks],
@@ -75,8 +85,8 @@ test('--yes takes what is proposed, with a terminal and without', async () => {
   assert.ok(written().ca[0]!.commonName.endsWith(' CA'));
   assert.is((await runCommand(['init', '--yes', '--force'])).code, 0);
   assert.is(readFileSync('akamu.toml', 'utf8'), first);
-  assert.is((await initWith(['', '', '', ''], '--force')).code, 0);
-  assert.is(readFileSync('akamu.toml', 'utf8'), first, 'Enter four times is the same');
+  assert.is((await initWith(['', '', '', '', ''], '--force')).code, 0);
+  assert.is(readFileSync('akamu.toml', 'utf8'), first, 'Enter every time is the same');
 });
 
 test('--full writes every setting and asks nothing', async () => {
@@ -86,7 +96,7 @@ test('--full writes every setting and asks nothing', async () => {
 });
 
 test('a trial for localhost proposes loopback', async () => {
-  assert.is((await initWith(['', 'localhost', '', ''])).code, 0);
+  assert.is((await initWith(['', 'localhost', '', '', ''])).code, 0);
   assert.equal(written().server.validationNetworks, ['127.0.0.0/8', '::1']);
   assert.is(written().listenAddr, '127.0.0.1:8443');
 });
@@ -106,6 +116,7 @@ test("a cluster needs the load balancer's name, and its first node starts withou
     '',
     'ca.corp.test',
     '',
+    '',
     'none',
     '0.0.0.0',
     '10.1.2.3',
@@ -123,7 +134,7 @@ test("a cluster needs the load balancer's name, and its first node starts withou
 
 test('options answer the questions, with a terminal and without', async () => {
   const options =
-    '--cluster --host ca.corp.test --ca-name Corp --networks 10.0.0.0/8 --address fd00::1';
+    '--cluster --host ca.corp.test --ca-name Corp --name-constraints none --networks 10.0.0.0/8 --address fd00::1';
   const { code, asked } = await initWith([], ...options.split(' '));
   assert.equal([code, asked], [0, []]);
   const first = readFileSync('akamu.toml', 'utf8');

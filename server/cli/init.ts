@@ -15,6 +15,7 @@ import { WIDTH } from './layout.ts';
 import {
   addressQuestion,
   CLUSTER_QUESTION,
+  constraintsQuestion,
   hostQuestion,
   houseOf,
   nameQuestion,
@@ -27,7 +28,7 @@ import type { Ask } from './terminal.ts';
 type CaName = Pick<Answers, 'caName' | 'organization'>;
 
 /** The options that answer a question. */
-const ANSWERS = ['cluster', 'host', 'ca-name', 'networks', 'address'];
+const ANSWERS = ['cluster', 'host', 'ca-name', 'name-constraints', 'networks', 'address'];
 
 export async function initialize(values: OptionValues, context: Context): Promise<ExitCode> {
   const file = new ConfigFile(values);
@@ -89,11 +90,16 @@ async function interview(
   if (made) tellOfCa(made.caName, context);
   const caName = made?.caName ?? (await answer(nameQuestion(host), 'ca-name'));
   if (caName === undefined) return undefined;
+  if (made && values.has('name-constraints')) {
+    throw new OperatorError('--name-constraints only applies to a new CA; use another directory');
+  }
+  const nameConstraints = made ? [] : await answer(constraintsQuestion(host), 'name-constraints');
+  if (nameConstraints === undefined) return undefined;
   const networks = await answer(networksQuestion(host, machine), 'networks');
   if (networks === undefined) return undefined;
   const organization = made?.organization ?? houseOf(host);
   const everywhere = machine.addresses.some((each) => each.includes(':')) ? '::' : '0.0.0.0';
-  const answers = { host, caName, organization, networks, everywhere };
+  const answers = { host, caName, organization, nameConstraints, networks, everywhere };
   if (!isCluster) return answers;
   // In a trial, 127.0.0.1 stays free for the load balancer.
   const own = isLoopbackHost(host) ? ['127.0.0.11'] : machine.addresses;

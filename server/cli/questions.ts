@@ -4,6 +4,7 @@
 
 import { readDnsName, readIpAddress } from '../../core/contract/identifier.ts';
 import { parseNetwork } from '../../core/contract/ip-network.ts';
+import { objectionTo } from '../../core/contract/name-constraints.ts';
 import { isWildcard } from '../../io/config/setting/address.ts';
 import { type Complaint, checkFormat } from '../../io/config/setting/format.ts';
 import { OperatorError } from '../../io/operator-error.ts';
@@ -22,6 +23,8 @@ export interface Question<T> {
 
 /** Names in certificates have 64 characters at most, and " CA" takes three. */
 const MAX_HOUSE = 61;
+/** As for the setting `name_constraints`. */
+const MAX_CONSTRAINTS = 64;
 const NONE = 'none';
 
 export const CLUSTER_QUESTION: Question<boolean> = {
@@ -70,6 +73,44 @@ export function nameQuestion(host: string): Question<string> {
   };
 }
 
+/** The CA must be able to certify its own host. */
+export function constraintsQuestion(host: string): Question<readonly string[]> {
+  return {
+    text:
+      'Limit the CA to certain domains and networks (name constraints)? Then even a\n' +
+      'stolen CA key cannot impersonate other sites, but adding a name takes a new\n' +
+      `root CA. For example: ${parseNetwork(host) ? `example.com, ${host}` : `${houseOf(host)}, 10.0.0.0/8`}`,
+    proposal: NONE,
+    read: (answer) => {
+      const names = listIn(answer.toLowerCase());
+      for (const text of names) {
+        const complaint = checkFormat('name-or-network', text);
+        if (complaint) return { ...complaint, message: `"${text}" ${complaint.message}` };
+      }
+      if (names.length > MAX_CONSTRAINTS) {
+        return {
+          message: `that is more than ${MAX_CONSTRAINTS} names`,
+          fix: 'list parent domains',
+        };
+      }
+      if (names.length === 0 || names.some((name) => includesHost(name, host)))
+        return { value: names };
+      const message = `clients would reject the CA's own certificate for ${host}`;
+      return { message, fix: `add ${host} to the list` };
+    },
+  };
+}
+
+function includesHost(name: string, host: string): boolean {
+  const type = parseNetwork(host) === undefined ? 'dns' : 'ip';
+  const constraints = { permitted: { [type]: [name.replace(/^\*/, '')] }, excluded: {} };
+  return objectionTo([constraints], { type, value: host }) === undefined;
+}
+
+function listIn(answer: string): readonly string[] {
+  return answer === NONE ? [] : answer.split(/[\s,;]+/).filter((each) => each !== '');
+}
+
 export function networksQuestion(
   host: string,
   { privateNetworks }: Machine,
@@ -79,7 +120,7 @@ export function networksQuestion(
     text: 'Which private networks may the CA connect to when it validates hosts?',
     proposal: proposed.length === 0 ? NONE : proposed.join(', '),
     read: (answer) => {
-      const networks = answer === NONE ? [] : answer.split(/[\s,;]+/).filter((each) => each !== '');
+      const networks = listIn(answer);
       for (const text of networks) {
         const complaint = checkFormat('network', text);
         if (complaint) return { ...complaint, message: `"${text}" ${complaint.message}` };

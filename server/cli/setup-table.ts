@@ -22,7 +22,7 @@ export const INIT_COMMAND: Command = {
   summary: 'Create a config file.',
   details: [
     'Asks whether this is the first node of a cluster, and for the hostname that clients use, the',
-    'CA name and the private networks to issue certificates for. Then writes a short config file.',
+    'CA name, name constraints and the private networks to validate in. Then writes a config file.',
     'Options answer these questions in advance. Without a terminal or any such option, it behaves',
     'like --full. An existing file is only overwritten with --force.',
   ],
@@ -35,6 +35,11 @@ export const INIT_COMMAND: Command = {
       doc: "Hostname that clients use. In a cluster, this is the load balancer's name.",
     },
     { name: 'ca-name', value: 'NAME', doc: 'Name of the CA. It cannot be changed later.' },
+    {
+      name: 'name-constraints',
+      value: 'LIST',
+      doc: 'The only domains and networks that the CA can ever certify, or "none" for no limit.',
+    },
     {
       name: 'networks',
       value: 'LIST',

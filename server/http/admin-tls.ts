@@ -4,6 +4,7 @@
 
 import type { Server, ServerOptions } from 'node:https';
 import { createServer, type Server as TlsServer } from 'node:tls';
+import { objectionTo } from '../../core/contract/name-constraints.ts';
 import type { Config } from '../../io/config/index.ts';
 import type { Log } from '../../io/log.ts';
 import { accountOf } from '../../io/operator-error.ts';
@@ -54,7 +55,7 @@ export class AdminTls {
 
   #open(): TlsServer {
     const { config, hosts, issuing, issued, isWithdrawn, log } = this.#options;
-    const urls = hosts.map(urlOf).filter(isCertifiable);
+    const urls = hosts.map(urlOf).filter((url) => isCertifiable(url, issuing()));
     const [baseUrl = config.baseUrl, ...formerBaseUrls] = [...new Set(urls)];
     const tls = { ...config.tls, certFile: undefined, keyFile: undefined };
     const own = { ...config, baseUrl, formerBaseUrls, tls };
@@ -77,10 +78,11 @@ function urlOf(host: string): string {
   return `https://${host.includes(':') && !host.startsWith('[') ? `[${host}]` : host}`;
 }
 
-/** A host can have names that are not valid in a certificate. */
-function isCertifiable(url: string): boolean {
+/** A host can have invalid names, and one name outside the constraints voids the certificate. */
+function isCertifiable(url: string, { limits }: CertificateAuthority): boolean {
   try {
-    return hostOf(url).value !== '';
+    const host = hostOf(url);
+    return host.value !== '' && objectionTo(limits.names, host) === undefined;
   } catch {
     return false;
   }

@@ -7,6 +7,7 @@ import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
 import { toPem } from '../../io/files/pem.ts';
 import type { CertificateAuthority } from '../ca/ca.ts';
 import { serialText } from '../ca/issue.ts';
+import { policyClaims } from '../ca/leaf-policy.ts';
 import { positiveSerial, wholeSecond } from '../ca/profile.ts';
 import { signCertificate } from '../x509/certificate.ts';
 import {
@@ -53,6 +54,7 @@ export function issueToOperator(
         basicConstraintsLeaf(),
         subjectKeyIdentifier(keyIdOf(bits)),
         authorityKeyIdentifier(issuer.keyId),
+        ...policyClaims(authority.limits),
       ],
     },
     issuer.key,

@@ -5,7 +5,7 @@
 
 import { hash, X509Certificate } from 'node:crypto';
 import type { CertificateFacts } from '../../core/contract/primitives.ts';
-import { toHex } from '../../core/lib/bytes.ts';
+import { equalBytes, toHex } from '../../core/lib/bytes.ts';
 import type { Reading } from '../../core/lib/json.ts';
 import { quote } from '../../io/config/error.ts';
 import {
@@ -19,10 +19,10 @@ import {
 } from '../../io/crypto/der.ts';
 import {
   DerReader,
+  type DerValue,
   readDer,
   smallIntegerOf,
   timeOf,
-  unsignedOf,
   wholeBitsOf,
 } from '../../io/crypto/der-reader.ts';
 import { type Extension, readExtensions } from './extension-reader.ts';
@@ -48,7 +48,7 @@ export interface Certificate {
   readonly tbs: Uint8Array;
   /** 1, 2 or 3. */
   readonly version: number;
-  /** Lower-case hexadecimal without leading zero bytes. */
+  /** Lower-case hexadecimal without leading zero bytes; see `serialIn`. */
   readonly serial: string;
   /** The AlgorithmIdentifier inside the signed part, and the one outside. */
   readonly signedAlgorithm: Uint8Array;
@@ -89,7 +89,7 @@ export function encodeTbs(plan: CertificatePlan, signatureAlgorithm: Uint8Array)
     sequence(time(plan.notBeforeMs), time(plan.notAfterMs)),
     plan.subject,
     plan.spki,
-    explicit(3, sequence(...plan.extensions)),
+    ...(plan.extensions.length === 0 ? [] : [explicit(3, sequence(...plan.extensions))]),
   );
 }
 
@@ -116,7 +116,7 @@ function parseTbs(
 ): Omit<Certificate, 'der' | 'tbs' | 'signatureAlgorithm' | 'signature'> {
   const fields = new DerReader(content, 'the signed part');
   const version = fields.optional(contextTag(0, 'constructed'), 'the version');
-  const serial = unsignedOf(fields.next(TAG.integer, 'the serial number'), 'the serial number');
+  const serial = serialIn(fields.next(TAG.integer, 'the serial number'));
   const signedAlgorithm = fields.next(TAG.sequence, 'the signed algorithm').bytes;
   const issuer = fields.next(TAG.sequence, 'the issuer').bytes;
   const validity = fields.next(TAG.sequence, 'the validity');
@@ -127,7 +127,7 @@ function parseTbs(
   fields.end();
   return {
     version: version === undefined ? 1 : versionOf(version.content),
-    serial: toHex(serial),
+    serial,
     signedAlgorithm,
     issuer,
     validity: validity.bytes,
@@ -136,6 +136,22 @@ function parseTbs(
     spki,
     extensions: extensions === undefined ? [] : readExtensions(extensions.content, 'it'),
   };
+}
+
+/**
+ * A serial number as OpenSSL prints it. Older CAs have negative and zero-padded ones, which
+ * verifiers should tolerate (RFC 5280 §4.1.2.2).
+ */
+export function serialIn({ content }: DerValue): string {
+  if (content.length === 0) refuse('the serial number is an empty integer');
+  const value = BigInt.asIntN(8 * content.length, BigInt(`0x${toHex(content)}`));
+  const digits = (value < 0n ? -value : value).toString(16);
+  return `${value < 0n ? '-' : ''}${digits.length % 2 === 0 ? '' : '0'}${digits}`;
+}
+
+/** A root names itself as issuer. */
+export function isSelfIssued({ issuer, subject }: Certificate): boolean {
+  return equalBytes(issuer, subject);
 }
 
 function versionOf(der: Uint8Array): number {

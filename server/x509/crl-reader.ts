@@ -14,7 +14,7 @@ import {
   unsignedOf,
   wholeBitsOf,
 } from '../../io/crypto/der-reader.ts';
-import type { Certificate } from './certificate.ts';
+import { type Certificate, serialIn } from './certificate.ts';
 import type { RevokedEntry } from './crl.ts';
 import { findExtension, readExtensions } from './extension-reader.ts';
 import { readPublicKey } from './public-key.ts';
@@ -75,7 +75,7 @@ function numberIn(extensions: DerValue): bigint {
 function readEntry(entry: DerValue): RevokedEntry {
   const what = 'an entry';
   const fields = readSequence(entry.bytes, what);
-  const serial = toHex(unsignedOf(fields.next(TAG.integer, 'its serial number'), what));
+  const serial = serialIn(fields.next(TAG.integer, 'its serial number'));
   const atMs = timeOf(fields.any('its time'), 'its time');
   const extensions = fields.optional(TAG.sequence, 'its extensions');
   const found = extensions && findExtension(readExtensions(extensions.bytes, what), 'reasonCode');

@@ -13,6 +13,7 @@ import {
   time,
   unsignedInteger,
 } from '../../io/crypto/der.ts';
+import { readDer } from '../../io/crypto/der-reader.ts';
 import { authorityKeyIdentifier, extension } from './extensions.ts';
 import type { Issuer } from './issuer.ts';
 import { withSignature } from './signer.ts';
@@ -73,15 +74,24 @@ function encodeTbs(content: CrlPlan): Uint8Array {
 /** The DER of the entries, concatenated. */
 export function encodeEntries(revoked: Iterable<RevokedEntry>): Uint8Array {
   const entries = Array.from(revoked, ({ serial, atMs, reason }) => {
-    // Buffer stops at the first character that is not hexadecimal.
-    const magnitude = Buffer.from(serial, 'hex');
-    assert(
-      magnitude.length > 0 && 2 * magnitude.length === serial.length,
-      'serials are hexadecimal',
-    );
-    return sequence(unsignedInteger(magnitude), time(atMs), reasonExtensions(reason));
+    return sequence(encodeSerial(serial), time(atMs), reasonExtensions(reason));
   });
   return Buffer.concat(entries);
+}
+
+/** A root CRL from another tool may list negative serial numbers. */
+function encodeSerial(serial: string): Uint8Array {
+  const digits = serial.startsWith('-') ? serial.slice(1) : serial;
+  // Buffer stops at the first character that is not hexadecimal.
+  const magnitude = Buffer.from(digits, 'hex');
+  assert(magnitude.length > 0 && 2 * magnitude.length === digits.length, 'serials are hexadecimal');
+  if (digits === serial) return unsignedInteger(magnitude);
+  // In two's complement, -n has the inverted bits of n - 1.
+  const { content } = readDer(integer(BigInt(`0x${digits}`) - 1n), TAG.integer, 'a serial');
+  return encode(
+    TAG.integer,
+    content.map((byte) => ~byte),
+  );
 }
 
 const REASON_EXTENSIONS: ReadonlyMap<number, Uint8Array> = new Map(

@@ -10,7 +10,6 @@ import {
 import { bytesToIp } from '../../core/contract/ip-address.ts';
 import { contextTag, TAG } from '../../io/crypto/der.ts';
 import {
-  booleanOf,
   childrenOf,
   type DerValue,
   namedBitsOf,
@@ -20,7 +19,7 @@ import {
   smallIntegerOf,
 } from '../../io/crypto/der-reader.ts';
 import { OTHER_NAME, readDeviceName } from '../../io/crypto/device-name.ts';
-import { GENERAL_NAME } from './extensions.ts';
+import { GENERAL_NAME, KEY_USAGE, type KeyUsage } from './extensions.ts';
 import { OID, type OidName } from './oids.ts';
 import { refuse } from './refusal.ts';
 
@@ -73,7 +72,7 @@ export function readBasicConstraints(value: Uint8Array): { ca: boolean; pathLeng
   const pathLength = fields.optional(TAG.integer, 'pathLenConstraint');
   fields.end();
   return {
-    ca: ca !== undefined && booleanOf(ca, 'cA'),
+    ca: isTrue(ca),
     ...(pathLength && { pathLength: smallIntegerOf(pathLength, 'pathLenConstraint') }),
   };
 }
@@ -81,6 +80,15 @@ export function readBasicConstraints(value: Uint8Array): { ca: boolean; pathLeng
 /** Numbers of the bits that are set. */
 export function readKeyUsage(value: Uint8Array): number[] {
   return namedBitsOf(readDer(value, TAG.bitString, 'keyUsage'), 'keyUsage');
+}
+
+/** Whether a CA's keyUsage allows `usage`. Tolerates the trailing zeros that some roots have. */
+export function allowsUsage(extensions: readonly Extension[], usage: KeyUsage): boolean {
+  const found = findExtension(extensions, 'keyUsage');
+  // Without the extension, all usages are allowed (RFC 5280 §6.1.4 (n)).
+  if (found === undefined) return true;
+  const [, bits = 0] = readDer(found.value, TAG.bitString, 'keyUsage').content;
+  return (bits & (0x80 >> KEY_USAGE[usage])) !== 0;
 }
 
 /** Content of the OCTET STRING. */
@@ -102,8 +110,12 @@ function readExtension(member: DerValue, what: string): Extension {
   const critical = fields.optional(TAG.boolean, 'its criticality');
   const value = fields.next(TAG.octetString, 'its value').content;
   fields.end();
-  const isCritical = critical !== undefined && booleanOf(critical, 'criticality');
-  return { oid, critical: isCritical, value, bytes: member.bytes };
+  return { oid, critical: isTrue(critical), value, bytes: member.bytes };
+}
+
+/** Some CAs encode TRUE as BER allows, not as 0xff. */
+function isTrue(flag: DerValue | undefined): boolean {
+  return flag?.content.some((byte) => byte !== 0) ?? false;
 }
 
 function readGeneralName(name: DerValue, what: string): Identifier {

@@ -72,8 +72,9 @@ export function authorityKeyIdentifier(keyId: Uint8Array): Uint8Array {
   return extension('authorityKeyIdentifier', 'not critical', value);
 }
 
-export function certificatePolicies(policy: OidName): Uint8Array {
-  return extension('certificatePolicies', 'not critical', sequence(sequence(encodedOid(policy))));
+export function certificatePolicies(...policies: readonly (OidName | DottedOid)[]): Uint8Array {
+  const entries = policies.map((policy) => sequence(encodedOid(policy)));
+  return extension('certificatePolicies', 'not critical', sequence(...entries));
 }
 
 /** Critical exactly when the subject is empty (RFC 5280 §4.2.1.6). */

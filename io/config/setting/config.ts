@@ -88,6 +88,7 @@ export interface CaConfig {
   readonly caValidityYears: number;
   readonly commonName: string;
   readonly organization: string;
+  readonly nameConstraints: readonly string[];
   readonly crlUrl: string | undefined;
   readonly ocspUrl: string | undefined;
   readonly crlNextUpdateSecs: number;

@@ -94,6 +94,19 @@ export const CA: Keys<CaConfig> = {
     default: 'ACME Server',
     doc: 'Organization (O) of the CA, set when the CA is created.',
   },
+  name_constraints: {
+    type: 'texts',
+    format: 'name-or-network',
+    min: 0,
+    max: 64,
+    default: [],
+    example: ['example.com', '10.0.0.0/8'],
+    doc:
+      'The only domains (with their subdomains) and IP networks that the CA can certify, set ' +
+      'when the CA is created. Clients enforce this, even if a CA key is stolen. If empty, there ' +
+      'is no limit.',
+    breaks: 'Adding a name later takes a new root CA. Include the host in base_url.',
+  },
   crl_url: {
     type: 'text',
     format: 'url',

@@ -19,7 +19,7 @@ const SCOPES: Table = {
     shared: 'id is_default validity_days crl_url ocsp_url crl_next_update_secs caa_identities',
     // The second line only applies when a CA certificate is created.
     perNode: `key_file cert_file root_key_file root_cert_file
-      key_type ca_validity_years common_name organization`,
+      key_type ca_validity_years common_name organization name_constraints`,
   },
   server: {
     shared: `order_expiry_secs authz_expiry_secs max_body_bytes validation_retry_secs
