@@ -174,6 +174,7 @@ function serverSide(node: ServerNode): ServerSide {
     version: programVersion(),
     ...(store.sqlite && { sqlite: store.sqlite }),
     cosigners: () => issuanceLog.opened?.cosigners() ?? [],
+    channels: node.channels,
     readMailAnswer: answerReader(config, node.validator.resolver, log),
   };
 }

@@ -8,6 +8,7 @@ import { callsPeers } from '../io/config/derived.ts';
 import type { Config, LoadResult } from '../io/config/index.ts';
 import { sharedSettings } from '../io/config/shared.ts';
 import { createPrimitives } from '../io/crypto/primitives.ts';
+import type { ClientTls } from '../io/files/client-tls.ts';
 import type { Log } from '../io/log.ts';
 import { createMetrics, type Metrics } from '../io/metrics.ts';
 import type { Reader } from '../io/store/reader.ts';
@@ -18,6 +19,8 @@ import { createValidator, type Validator } from '../io/validate/validator.ts';
 import type { CertificateAuthority, OpenedCa } from './ca/ca.ts';
 import { ServiceManager } from './host/service-manager.ts';
 import { watchCore } from './http/meter.ts';
+import { OutboundTls } from './http/outbound-tls.ts';
+import { type Channel, channelsOf } from './jobs/channels.ts';
 import { attestationPolicy, attestationRoots } from './node/attestation.ts';
 import { AuditFile } from './node/audit-file.ts';
 import { AuditLog } from './node/audit-log.ts';
@@ -31,6 +34,7 @@ import { LogUpkeep } from './node/log-upkeep.ts';
 import { mailWayOf } from './node/mail.ts';
 import { keepLog } from './node/node-log.ts';
 import { type NodeSecret, openSecret } from './node/node-secret.ts';
+import { isWithdrawn } from './node/own-revocation.ts';
 import { issuingFrom, policyOf } from './node/policy.ts';
 import { warnOfProfiles } from './node/profiles.ts';
 import { openReader, openStore } from './node/store.ts';
@@ -70,34 +74,38 @@ export class ServerNode {
   readonly statistics: StatisticsService;
   /** Called after the node has applied a configuration. */
   onConfigure: (config: Config) => void = () => {};
+  readonly #outbound: OutboundTls;
   readonly #attestationRoots: ReturnType<typeof attestationRoots>;
   #policy: Policy;
 
   static async open(options: NodeOptions): Promise<ServerNode> {
     const { config, store, log } = options;
-    const audit = openAuditLog(config, log);
     const cas = await openAuthorities(config, store, log);
     tellOfEnds({ config: () => config, authorities: cas.authorities, log }, Date.now());
     const secret = await openSecret(config, store, cas.authorities, log);
-    return new ServerNode(options, audit, { ...cas, secret });
+    return new ServerNode(options, { ...cas, secret });
   }
 
-  private constructor(
-    options: NodeOptions,
-    audit: AuditLog,
-    { authorities, files, secret }: OpenedCas,
-  ) {
+  private constructor(options: NodeOptions, { authorities, files, secret }: OpenedCas) {
     const { config, readConfig, store, log } = options;
     this.config = config;
     this.store = store;
     this.log = log;
-    this.audit = audit;
     this.authorities = authorities;
     this.caFiles = files;
     this.secret = secret;
+    this.#outbound = new OutboundTls({
+      ...{ config, authorities, log, issuing: () => this.issuer() },
+      issued: (own) => this.engine.record(own),
+      isRevoked: (serial) => isWithdrawn(this.engine.operator(), serial),
+    });
+    const audit = openAuditLog(config, log, this.#outbound.to('syslog'));
+    this.audit = audit;
     this.validator = openValidator(config);
+    this.validator.sendBy(mailWayOf(config, this.#outbound.to('smtp'), log));
     const reader = (id: string) => this.engine.logReader(id);
-    this.issuanceLog = new LogUpkeep({ config, authorities, reader, log });
+    const tls = this.#outbound.to('cosigners');
+    this.issuanceLog = new LogUpkeep({ config, authorities, reader, log, tls });
     this.#attestationRoots = attestationRoots(config.attestation);
     this.#policy = this.#buildPolicy(config);
     this.engine = this.#createEngine();
@@ -120,6 +128,11 @@ export class ServerNode {
     return this.authorities.get(this.config.ca.find(({ isDefault }) => isDefault)!.id)!;
   }
 
+  /** The notification channels of the active configuration. */
+  readonly channels = (): readonly Channel[] => {
+    return channelsOf(this.live.current.notices, (destination) => this.#outbound.to(destination));
+  };
+
   async start(): Promise<void> {
     await this.engine.start();
     await rememberAuthorities(this.store, this.authorities);
@@ -136,7 +149,8 @@ export class ServerNode {
     this.#policy = this.#buildPolicy(config);
     this.engine.configure(this.#policy, config.gossip?.peers);
     this.validator.allowPrivateIps(allowedBy(config.server));
-    this.validator.sendBy(mailWayOf(config));
+    this.validator.sendBy(mailWayOf(config, this.#outbound.to('smtp'), this.log));
+    this.#outbound.reload();
     this.onConfigure(config);
   }
 
@@ -201,15 +215,15 @@ export class ServerNode {
     if (gossip === undefined) return undefined;
     const url = advertisedUrl(config, hostname());
     const settings = () => sharedSettings(this.live.current);
-    return { config: gossip, url, log, metrics, settings };
+    return { config: gossip, url, tls: this.#outbound.to('peers'), log, metrics, settings };
   }
 }
 
-function openAuditLog({ server }: Config, log: Log): AuditLog {
+function openAuditLog({ server }: Config, log: Log, tls: ClientTls): AuditLog {
   const { auditLogFile, auditSyslog } = server;
   const sinks = [
     ...(auditLogFile === undefined ? [] : [new AuditFile(auditLogFile, log)]),
-    ...(auditSyslog === undefined ? [] : [new Syslog(auditSyslog, log)]),
+    ...(auditSyslog === undefined ? [] : [new Syslog(auditSyslog, log, tls)]),
   ];
   return new AuditLog({ sinks, log, now: Date.now });
 }
@@ -217,12 +231,10 @@ function openAuditLog({ server }: Config, log: Log): AuditLog {
 function openValidator(config: Config): Validator {
   const { server } = config;
   const { dnsResolverAddr } = server;
-  const validator = createValidator({
+  return createValidator({
     httpPort: server.httpValidationPort,
     tlsAlpnPort: server.tlsAlpnValidationPort,
     allowPrivateIps: allowedBy(server),
     ...(dnsResolverAddr !== undefined && { dnsServers: [dnsResolverAddr] }),
   });
-  validator.sendBy(mailWayOf(config));
-  return validator;
 }

@@ -21,7 +21,14 @@ export class BackgroundTasks {
     const database = parseDatabaseUrl(node.config.database.url);
     const path = database?.kind === 'sqlite' ? database.path : undefined;
     const room = () => (path === undefined ? undefined : roomOf(path));
-    const notices = noticeTasks({ config: () => live.current, authorities, reader, log, room });
+    const notices = noticeTasks({
+      config: () => live.current,
+      channels: node.channels,
+      authorities,
+      reader,
+      log,
+      room,
+    });
     this.#node = node;
     this.#sqlitePath = path;
     this.#stopJobs = runSingletonJobs(node.engine.operator, [recallTask(reader), ...notices], log);

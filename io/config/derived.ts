@@ -5,12 +5,20 @@
 
 import { dirname, join } from 'node:path';
 import { parseDatabaseUrl } from './setting/address.ts';
-import type { CaConfig, Config, DatabaseConfig, GossipConfig } from './setting/config.ts';
+import {
+  type CaConfig,
+  type Config,
+  type DatabaseConfig,
+  DESTINATIONS,
+  type GossipConfig,
+  type OutboundConfig,
+} from './setting/config.ts';
 
 /** A configuration in which settings with a derived default may still be absent. */
-export interface Draft extends Omit<Config, 'database' | 'ca' | 'gossip'> {
+export interface Draft extends Omit<Config, 'database' | 'ca' | 'outbound' | 'gossip'> {
   readonly database: Partly<DatabaseConfig, 'maxConnections'>;
   readonly ca: readonly CaDraft[];
+  readonly outbound: Partly<OutboundConfig, 'clientCertFor'>;
   readonly gossip: Partly<GossipConfig, 'clockSkewToleranceSecs'> | undefined;
 }
 
@@ -20,7 +28,9 @@ type Partly<T, K extends keyof T> = Omit<T, K> & { readonly [P in K]: T[P] | und
 const SERVER_DATABASE_CONNECTIONS = 10;
 
 export function completeConfig(draft: Draft): Config {
-  const { database, gossip } = draft;
+  const { database, outbound, gossip } = draft;
+  // RFC 5425 §4.2.1 expects a syslog sender to have a certificate.
+  const clientCertFor = outbound.certFile === undefined ? (['syslog'] as const) : DESTINATIONS;
   return {
     ...draft,
     database: {
@@ -28,6 +38,7 @@ export function completeConfig(draft: Draft): Config {
       maxConnections: database.maxConnections ?? defaultConnections(database.url),
     },
     ca: draft.ca.map((ca) => completeCa(ca, draft)),
+    outbound: { ...outbound, clientCertFor: outbound.clientCertFor ?? clientCertFor },
     gossip: gossip && {
       ...gossip,
       clockSkewToleranceSecs: gossip.clockSkewToleranceSecs ?? gossip.tombstoneTtlSecs,

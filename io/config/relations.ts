@@ -32,6 +32,7 @@ const MIN_ROUNDS_PER_LEASE = 2;
 const RELATIONS: readonly Relation[] = [
   listeners,
   serverTls,
+  outboundTls,
   database,
   caIdentity,
   caValidity,
@@ -69,6 +70,10 @@ function listeners({ listenAddr, caListenAddr, admin, gossip }: Config): readonl
       return violation([path, other.path], message, `use a different port for ${key}`);
     }),
   );
+}
+
+function outboundTls({ outbound: { certFile, keyFile } }: Config): readonly Violation[] {
+  return together(['outbound'], 'cert_file', certFile, 'key_file', keyFile);
 }
 
 function serverTls({ listenAddr, baseUrl, tls }: Config): readonly Violation[] {

@@ -15,6 +15,7 @@ const SECRET_FORMATS: ReadonlyMap<FormatName, (value: string) => string> = new M
   ['smtp-url', redactUrl],
   ['webhook-url', originOnly],
   ['hmac-key', () => REDACTED],
+  ['bearer-token', () => REDACTED],
   ['password', () => REDACTED],
 ]);
 

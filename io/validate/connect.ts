@@ -5,6 +5,7 @@
 import * as net from 'node:net';
 import * as tls from 'node:tls';
 import { canonicalIp } from '../../core/contract/ip-address.ts';
+import { withoutOpenSslPrefix } from '../connection-error.ts';
 import type { Refusal } from './address-policy.ts';
 import type { Attempt } from './attempt.ts';
 import { failed, type ProbeFailure, quoted, reasonOf, refused } from './failure.ts';
@@ -180,8 +181,7 @@ function handshake({ socket, peer }: Connection<tls.TLSSocket>): Promise<void> {
 }
 
 function handshakeFailure(peer: string, error: Error): ProbeFailure {
-  // Shortens OpenSSL's "…:error:0A000460:SSL routines:ssl3_read_bytes:tlsv1 alert …:../deps/…".
-  const told = /:SSL routines:[^:]*:([^:]+)/.exec(error.message)?.[1] ?? reasonOf(error);
+  const told = withoutOpenSslPrefix(reasonOf(error));
   return failed('tls', `TLS handshake with ${peer} failed: ${quoted(told)}`);
 }
 

@@ -1,5 +1,6 @@
 // The mail of email-reply-00 (RFC 8823 §3.1), as a mail server of the test gets it.
 
+import { createSecureContext } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { ValidationRequest, ValidationResult } from '../../core/contract/validation.ts';
@@ -18,6 +19,7 @@ const REQUEST: ValidationRequest = {
 };
 const post = new MailServer();
 const validator = createValidator({ allowPrivateIps: false, dnsServers: ['127.0.0.1:9'] });
+const reported: string[] = [];
 let smtpUrl = '';
 
 test.before(async () => {
@@ -29,7 +31,12 @@ test.after(() => {
 });
 
 function send(replyTo?: string): Promise<ValidationResult> {
-  validator.sendBy({ smtpUrl, from: 'acme@ca.test', ...(replyTo !== undefined && { replyTo }) });
+  validator.sendBy({
+    server: { url: smtpUrl, tls: () => createSecureContext({ ca: [] }) },
+    report: (reason) => void reported.push(reason),
+    from: 'acme@ca.test',
+    ...(replyTo !== undefined && { replyTo }),
+  });
   return validator.validate(REQUEST);
 }
 

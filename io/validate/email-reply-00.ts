@@ -6,12 +6,14 @@ import { createHash } from 'node:crypto';
 import { domainOf } from '../../core/contract/mail-address.ts';
 import type { ValidationRequest } from '../../core/contract/validation.ts';
 import type { Attempt } from './attempt.ts';
-import { failed, quoted, reasonOf, refused } from './failure.ts';
-import { sendMail } from './mailer.ts';
+import { failed, quoted, refused } from './failure.ts';
+import { MailError, type SmtpServer, sendMail } from './mailer.ts';
 
 /** The settings for outgoing mail. */
 export interface MailWay {
-  readonly smtpUrl: string;
+  readonly server: SmtpServer;
+  /** Receives failures that only the operator can fix. */
+  readonly report: (reason: string) => void;
   readonly from: string;
   /** The address for replies, if it is not the sender's. */
   readonly replyTo?: string;
@@ -35,7 +37,7 @@ export async function askByEmailReply00(
       'this node is not configured to send email; see [email_challenge]',
     );
   }
-  const { smtpUrl, from, replyTo } = mailWay;
+  const { server, report, from, replyTo } = mailWay;
   const to = identifier.value;
   attempt.begin('connection', `sending the email for ${to} to the mail server`);
   const mail = {
@@ -48,16 +50,16 @@ export async function askByEmailReply00(
     headers: { 'Auto-Submitted': 'auto-generated; type=acme' },
   };
   try {
-    await sendMail(smtpUrl, mail, (transport) => attempt.own(transport));
+    await sendMail(server, mail, (transport) => attempt.own(transport));
   } catch (error) {
-    const { responseCode = 0, response = '' } = error as {
-      responseCode?: number;
-      response?: string;
-    };
-    const isFinal = responseCode >= 500 && responseCode < 600;
+    if (!(error instanceof MailError)) throw error;
     const detail = `the mail server did not accept the email for ${to}`;
-    if (isFinal) throw refused('rejectedIdentifier', `${detail}: ${quoted(response)}`);
-    throw failed('connection', `${detail}: ${reasonOf(error)}`);
+    if (error.fault === 'recipient') {
+      throw refused('rejectedIdentifier', `${detail}: ${quoted(error.message)}`);
+    }
+    report(error.message);
+    if (error.fault === 'connection') throw failed('connection', `${detail}: ${error.message}`);
+    throw failed('serverInternal', `${detail}; the CA's operator must fix its mail settings`);
   }
 }
 

@@ -231,6 +231,9 @@ listen_addr = "127.0.0.1:${port}"
     await poll(api, '/admin/log', ({ signed }) => signed);
     appendFileSync(file, 'max_failed_auth = 7\n');
     assert.not.equal((await api.ok('POST', '/admin/reload'))['changed'], {});
+    appendFileSync(file, `[notices]\nwebhook_url = "${url}/no-webhook"\n`);
+    await api.ok('POST', '/admin/reload');
+    await api.ok('POST', '/admin/notifications/test');
     appendFileSync(file, 'no_such_setting = 1\n');
     await api.fails('invalid_config', 'POST', '/admin/reload');
   } finally {

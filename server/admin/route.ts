@@ -8,6 +8,7 @@ import type { Config } from '../../io/config/index.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { SqliteInfo } from '../../io/store/store.ts';
 import type { AnswerReading } from '../../io/validate/mail-answer.ts';
+import type { Channel } from '../jobs/channels.ts';
 import type { AuditLog } from '../node/audit-log.ts';
 import type { CosignerStatus } from '../node/cosigners.ts';
 import type { OperatorSide } from '../node/engine.ts';
@@ -71,6 +72,8 @@ export interface ServerSide {
   readonly sqlite?: SqliteInfo;
   /** The cosigners of the issuance log. */
   readonly cosigners: () => readonly CosignerStatus[];
+  /** The configured notification channels. */
+  readonly channels: () => readonly Channel[];
   /** Parses and verifies a reply to a challenge email. */
   readonly readMailAnswer: (mail: Uint8Array) => Promise<AnswerReading>;
 }

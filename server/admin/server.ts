@@ -1,11 +1,12 @@
-// Admin routes for statistics and the configuration. Invariant: they need no running node. Never
+// Admin routes for statistics, the configuration and notifications. Invariant: they need no running node. Never
 // here: which settings can be reloaded (server/node/reload.ts).
 
 import { done, type Result, refusal } from '../../core/runtime/result.ts';
 import { effectiveConfig } from '../../io/config/index.ts';
+import { testChannels } from '../jobs/channels.ts';
 import type { Reloaded } from '../node/live-config.ts';
 import { type Route, route } from './route.ts';
-import { CONFIG, RELOADED, STATISTICS } from './schemas/server.ts';
+import { CONFIG, NOTIFICATION_TEST, RELOADED, STATISTICS } from './schemas/server.ts';
 import { found } from './search.ts';
 
 export const SERVER_ROUTES: readonly Route[] = [
@@ -34,6 +35,16 @@ export const SERVER_ROUTES: readonly Route[] = [
     does: "Reload this node's config file.",
     returns: RELOADED,
     run: async ({ server, who }) => answerTo(server.reload(who.name)),
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/notifications/test',
+    least: 'ca_operations',
+    does: 'Send a test notification from this node through every channel.',
+    returns: NOTIFICATION_TEST,
+    run: async ({ server: { channels, config }, who }) => {
+      return done({ channels: await testChannels(channels(), config().baseUrl, who.name) });
+    },
   }),
 ];
 

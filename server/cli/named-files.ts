@@ -19,7 +19,7 @@ import type { Doubt } from '../ca/chain-doubts.ts';
 import { checkIssuing, readCertFile, readKeyFile } from '../ca/checks.ts';
 import { caPaths } from '../ca/config.ts';
 import { loadIfPresent } from '../ca/files.ts';
-import { listenerDoubts } from '../http/tls.ts';
+import { fromFiles, listenerDoubts } from '../http/tls.ts';
 import { readLogKey } from '../issuance-log/key-file.ts';
 import { rootFiles } from '../node/attestation.ts';
 import { cosignerIn } from '../node/cosigners.ts';
@@ -43,6 +43,7 @@ export function fileFaults(loaded: LoadedConfig, nowMs: number): FileFaults {
   const checks = [
     ...config.ca.map((ca, index) => caCheck(ca, ['ca', index], nowMs)),
     ...listenerCheck(loaded, nowMs),
+    ...outboundCheck(loaded, nowMs),
     ...clientChecks(loaded),
     ...databaseCheck(loaded),
     ...attestationChecks(loaded),
@@ -105,6 +106,20 @@ function listenerCheck({ config: { tls, baseUrl } }: LoadedConfig, nowMs: number
     [['tls', 'key_file'], keyFile],
   ];
   return [{ settings, run: () => listenerDoubts(certFile, keyFile, baseUrl, nowMs) }];
+}
+
+function outboundCheck({ config: { outbound } }: LoadedConfig, nowMs: number): Check[] {
+  const { certFile, keyFile } = outbound;
+  if (certFile === undefined || keyFile === undefined) return [];
+  const settings: Check['settings'] = [
+    [['outbound', 'cert_file'], certFile],
+    [['outbound', 'key_file'], keyFile],
+  ];
+  const run = (): readonly Doubt[] => {
+    fromFiles(certFile, keyFile, 'outbound')(nowMs);
+    return [];
+  };
+  return [{ settings, run }];
 }
 
 function clientChecks({ config: { tls } }: LoadedConfig): Check[] {

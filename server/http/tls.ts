@@ -161,7 +161,7 @@ export function listenerDoubts(
 }
 
 /** Yields the operator's certificate files whenever their contents change. */
-function fromFiles(certFile: string, keyFile: string): IdentitySource {
+export function fromFiles(certFile: string, keyFile: string, section = 'tls'): IdentitySource {
   let seen = '';
   return () => {
     const identity = { cert: readCertificates(certFile), key: readPrivateKey(keyFile) };
@@ -169,7 +169,7 @@ function fromFiles(certFile: string, keyFile: string): IdentitySource {
     const content = identity.cert + identity.key;
     if (content === seen) return undefined;
     seen = content;
-    const files = `[tls] cert_file ${certFile} and key_file ${keyFile}`;
+    const files = `[${section}] cert_file ${certFile} and key_file ${keyFile}`;
     return usable(inOrder(identity), files, 'use a certificate and its matching key');
   };
 }

@@ -13,6 +13,7 @@ import { DAY_MS } from '../../core/lib/time.ts';
 import type { Command } from '../../core/modules.ts';
 import { done, refusal } from '../../core/runtime/result.ts';
 import { type Config, readConfig } from '../../io/config/index.ts';
+import { hostTls } from '../../io/files/client-tls.ts';
 import { createLog } from '../../io/log.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import { MailServer } from '../../io/validate/testing/mail-server.ts';
@@ -21,7 +22,8 @@ import type { OperatorSide } from '../node/engine.ts';
 import { openReader } from '../node/store.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';
-import { messageOf, waysOf } from './message.ts';
+import { channelsOf } from './channels.ts';
+import { messageOf } from './message.ts';
 import { noticeTasks } from './notifications.ts';
 
 const MINUTE_MS = 60_000;
@@ -44,6 +46,8 @@ const hook = createHttpServer((message, reply) => {
   });
 });
 
+const context = hostTls();
+const tls = () => context;
 const post = new MailServer();
 
 async function portOf(server: Server): Promise<number> {
@@ -90,6 +94,7 @@ function node(
   let nowMs = Date.now();
   const tasks = noticeTasks({
     ...{ config: () => config, authorities: new Map(), reader, room: () => room },
+    channels: () => channelsOf(config.notices, () => tls),
     log: createLog({
       ...{ level: 'error', format: 'text', timestamps: false, now: Date.now, write: () => {} },
     }),
@@ -228,7 +233,7 @@ test('what a node cannot write down yet is told once all the same, and written d
 });
 
 test('what others chose stays text in a mail: no header, no recipient, no markup', async () => {
-  const [way] = waysOf(byMail.notices);
+  const [way] = channelsOf(byMail.notices, () => tls);
   const text = fc.string({ unit: 'binary', maxLength: 60 });
   const nasty = fc.constantFrom('x\r\nBcc: evil@x', '\r\n.\r\nMAIL FROM:<a@b>', '=?utf-8?B?QQ==?=');
   const any = fc.oneof(text, nasty);

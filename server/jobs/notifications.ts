@@ -4,6 +4,7 @@
 // before recording that, the next node sends it again.
 
 import { LIMITS } from '../../core/contract/limits.ts';
+import { errorMessage } from '../../core/lib/errors.ts';
 import type { Config } from '../../io/config/index.ts';
 import type { Log } from '../../io/log.ts';
 import type { Reader } from '../../io/store/reader.ts';
@@ -20,11 +21,13 @@ import {
   pausedLog,
   stalledLog,
 } from './alerts.ts';
-import { type Message, messageOf, type Way, waysOf } from './message.ts';
+import type { Channel } from './channels.ts';
+import { type Message, messageOf } from './message.ts';
 import type { Task } from './singleton.ts';
 
 export interface NoticeOptions {
   readonly config: () => Config;
+  readonly channels: () => readonly Channel[];
   readonly authorities: Authorities;
   readonly reader: Reader;
   /** Free space on the database's disk; undefined if the database is on another host. */
@@ -36,23 +39,25 @@ export interface NoticeOptions {
 const MINUTE_MS = 60_000;
 /** How often all certificates are searched. Those that expire sooner are checked on every run. */
 const CERTIFICATES_EVERY_MS = 60 * MINUTE_MS;
+/** The same for a channel that needs repeats, and so has to learn of renewals too. */
+const OVERDUE_EVERY_MS = 5 * MINUTE_MS;
 const MAX_PAUSE_MS = 60 * MINUTE_MS;
 
-interface Patience {
+interface BackOff {
   readonly failures: number;
   readonly untilMs: number;
 }
 
 /** Two jobs: cluster-wide notifications, and those that each node sends about itself. */
 export function noticeTasks(options: NoticeOptions): readonly Task[] {
-  const desk = new NotificationService(options);
+  const service = new NotificationService(options);
   const common = {
     what: 'send notifications',
-    isWanted: async () => waysOf(options.config().notices).length > 0,
+    isWanted: async () => options.channels().length > 0,
   };
   return [
-    { ...common, run: (node) => desk.tellForAll(node) },
-    { ...common, isOfEach: true, run: (node) => desk.tellOfItself(node) },
+    { ...common, run: (node) => service.tellForAll(node) },
+    { ...common, isOfEach: true, run: (node) => service.tellOfItself(node) },
   ];
 }
 
@@ -62,10 +67,12 @@ class NotificationService {
   /** When the issuance log was first seen stalled. */
   #stillMs: number | undefined;
   /** Back-off state of the channels whose last delivery failed. */
-  readonly #patience = new Map<string, Patience>();
+  readonly #backOff = new Map<string, BackOff>();
   readonly #lookedMs = new Map<string, number>();
   /** When notifications were sent that this node could not record yet, by record ID. */
   readonly #unnoted = new Map<string, number>();
+  /** The last search for all certificates that are overdue for renewal. */
+  #overdue: { readonly atMs: number; readonly finding?: Finding | undefined } = { atMs: 0 };
 
   constructor(options: NoticeOptions) {
     this.#options = options;
@@ -77,7 +84,7 @@ class NotificationService {
     const cas = endingCas(this.#options.authorities, nowMs);
     const members = await memberAlerts(node, nowMs - this.#sinceMs);
     const alerts = [...cas, ...members, ...(await this.#log(node, nowMs))];
-    for (const way of this.#ways()) await this.#tell(node, way, alerts, true);
+    await this.#deliver(node, alerts, true);
   }
 
   async #log(node: OperatorSide, nowMs: number): Promise<readonly Alert[]> {
@@ -97,22 +104,58 @@ class NotificationService {
       ...(mtc.enabled ? [pausedLog(name, logFault)] : []),
     ];
     if (all.length === 0) return;
-    for (const way of this.#ways()) await this.#tell(node, way, all, false);
+    await this.#deliver(node, all, false);
   }
 
-  async #tell(
+  async #deliver(node: OperatorSide, alerts: readonly Alert[], isForAll: boolean): Promise<void> {
+    for (const channel of this.#options.channels()) {
+      if (this.#nowMs() < (this.#backOff.get(channel.name)?.untilMs ?? 0)) continue;
+      if (channel.needsRepeats) await this.#repeat(node, channel, alerts, isForAll);
+      else await this.#sendNew(node, channel, alerts, isForAll);
+    }
+  }
+
+  /** Sends every problem that exists now. Nothing is recorded as sent, so all of them stay due. */
+  async #repeat(
     node: OperatorSide,
-    way: Way,
+    channel: Channel,
     alerts: readonly Alert[],
     isForAll: boolean,
   ): Promise<void> {
     const nowMs = this.#nowMs();
-    if (nowMs < (this.#patience.get(way.name)?.untilMs ?? 0)) return;
-    const idOf = (id: string): string => `${way.name}/${id}`;
+    const readings = readingsOf(alerts);
     const answer = await node.command({
       kind: 'due-notices',
-      way: way.name,
-      readings: Object.fromEntries(alerts.map(({ id, reading }) => [id, reading])),
+      way: 'repeated',
+      readings,
+      unsaved: {},
+    });
+    if (!answer?.ok) return;
+    const findings: Finding[] = alerts.filter(({ id }) =>
+      answer.value.due.some((due) => due.id === id),
+    );
+    if (isForAll && nowMs >= this.#overdue.atMs + OVERDUE_EVERY_MS) {
+      const finding = await endingCertificates(this.#options.reader, 0, nowMs);
+      this.#overdue = { atMs: nowMs, finding };
+    }
+    if (isForAll && this.#overdue.finding !== undefined) findings.push(this.#overdue.finding);
+    if (findings.length === 0) return;
+    await this.#send(channel, messageOf(this.#options.config().baseUrl, findings), nowMs);
+  }
+
+  /** Sends the problems that this channel has not been sent yet. */
+  async #sendNew(
+    node: OperatorSide,
+    channel: Channel,
+    alerts: readonly Alert[],
+    isForAll: boolean,
+  ): Promise<void> {
+    const nowMs = this.#nowMs();
+    const idOf = (id: string): string => `${channel.name}/${id}`;
+    const answer = await node.command({
+      kind: 'due-notices',
+      way: channel.name,
+      readings: readingsOf(alerts),
       unsaved: Object.fromEntries(this.#unnoted),
     });
     if (!answer?.ok) return;
@@ -125,7 +168,7 @@ class NotificationService {
     // A short-lived certificate could expire before the next full search.
     const isDue =
       isForAll &&
-      (nowMs >= (this.#lookedMs.get(way.name) ?? 0) + CERTIFICATES_EVERY_MS ||
+      (nowMs >= (this.#lookedMs.get(channel.name) ?? 0) + CERTIFICATES_EVERY_MS ||
         (await endingCertificates(reader, toldMs, nowMs, CERTIFICATES_EVERY_MS)) !== undefined);
     if (isDue) {
       const ending = await endingCertificates(reader, toldMs, nowMs);
@@ -135,11 +178,11 @@ class NotificationService {
     if (told.length > 0) {
       const overMs = told.map(({ id }) => overMsOf.get(id) ?? 0);
       const message = messageOf(this.#options.config().baseUrl, told, overMs);
-      if (!(await this.#send(way, message, nowMs))) return;
+      if (!(await this.#send(channel, message, nowMs))) return;
     }
     for (const { id } of told) this.#unnoted.set(idOf(id), nowMs);
     await this.#noteTold(node);
-    if (isDue) this.#lookedMs.set(way.name, nowMs);
+    if (isDue) this.#lookedMs.set(channel.name, nowMs);
     await note(node, over.slice(0, LIMITS.noticesAtOnce).map(idOf), 'over', nowMs);
   }
 
@@ -153,31 +196,33 @@ class NotificationService {
   }
 
   /** Returns false if delivery failed, and then backs off from the channel exponentially. */
-  async #send(way: Way, message: Message, nowMs: number): Promise<boolean> {
+  async #send(channel: Channel, message: Message, nowMs: number): Promise<boolean> {
     const { log } = this.#options;
     try {
-      await way.send(message);
-      this.#patience.delete(way.name);
-      log.info('node', 'notification sent', { way: way.name, notices: message.findings.length });
+      const { ok, detail } = await channel.send(message);
+      this.#backOff.delete(channel.name);
+      const fields = { way: channel.name, notices: message.findings.length };
+      log[channel.needsRepeats ? 'debug' : 'info']('node', 'notification sent', fields);
+      if (!ok) log.warn('node', 'notification did not reach every recipient', { reason: detail });
       return true;
     } catch (error) {
-      const failures = (this.#patience.get(way.name)?.failures ?? 0) + 1;
+      const failures = (this.#backOff.get(channel.name)?.failures ?? 0) + 1;
       const pauseMs = Math.min(MAX_PAUSE_MS, MINUTE_MS * 2 ** (failures - 1));
-      this.#patience.set(way.name, { failures, untilMs: nowMs + pauseMs });
-      const reason = reasonOf(error);
+      this.#backOff.set(channel.name, { failures, untilMs: nowMs + pauseMs });
+      const reason = errorMessage(error);
       const again_in_secs = pauseMs / 1000;
-      log.warn('node', 'cannot send notification', { way: way.name, reason, again_in_secs });
+      log.warn('node', 'cannot send notification', { way: channel.name, reason, again_in_secs });
       return false;
     }
-  }
-
-  #ways(): readonly Way[] {
-    return waysOf(this.#options.config().notices);
   }
 
   #nowMs(): number {
     return (this.#options.nowMs ?? Date.now)();
   }
+}
+
+function readingsOf(alerts: readonly Alert[]) {
+  return Object.fromEntries(alerts.map(({ id, reading }) => [id, reading]));
 }
 
 async function note(
@@ -188,10 +233,4 @@ async function note(
 ): Promise<boolean> {
   if (ids.length === 0) return true;
   return (await node.command({ kind: 'note-notices', ids, what, atMs }))?.ok === true;
-}
-
-/** `fetch` puts the real reason in `cause`. */
-function reasonOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  return error.cause instanceof Error ? error.cause.message : error.message;
 }

@@ -5,6 +5,7 @@
 
 import type { Config } from '../../io/config/index.ts';
 import { trustAnchorIdOf } from '../../io/config/log-settings.ts';
+import type { ClientTls } from '../../io/files/client-tls.ts';
 import { decodeText, readFileBytes } from '../../io/files/operator-file.ts';
 import type { Log } from '../../io/log.ts';
 import { OperatorError } from '../../io/operator-error.ts';
@@ -50,7 +51,7 @@ export class Cosigners {
   readonly #logId: string;
   readonly #reader: () => LogReader | undefined;
   readonly #log: Log;
-  readonly #client = new PeerClient();
+  readonly #client: PeerClient;
   readonly #timer: NodeJS.Timeout;
   #isAsking = false;
 
@@ -60,12 +61,14 @@ export class Cosigners {
     logId: string,
     reader: () => LogReader | undefined,
     log: Log,
+    tls?: ClientTls,
   ) {
     this.#witnesses = mtc.cosigners.flatMap(({ url, cosignerIdCertPem: file, trustAnchorId }) => {
       if (file === undefined) return [];
       const cosigner = cosignerIn(file, trustAnchorId);
       return [{ url, cosigner, seen: 0, signed: { size: 0, lines: '' }, fault: undefined }];
     });
+    this.#client = new PeerClient(tls);
     this.#logId = logId;
     this.#reader = reader;
     this.#log = log;

@@ -9,6 +9,7 @@ import type { Channel, ChannelOptions } from '../../io/channel/channel.ts';
 import { openChannel } from '../../io/channel/open-channel.ts';
 import type { GossipConfig } from '../../io/config/index.ts';
 import type { SharedSettings } from '../../io/config/shared.ts';
+import type { ClientTls } from '../../io/files/client-tls.ts';
 import {
   makeNodeKeys,
   type NodeKeys,
@@ -33,6 +34,7 @@ export interface ClusterOptions {
   readonly config: GossipConfig;
   /** Where other nodes find this one's admin listener. */
   readonly url: string;
+  readonly tls?: ClientTls;
   readonly log: Log;
   readonly metrics: Metrics;
   /** The settings that all nodes must share, from the active configuration. */
@@ -72,7 +74,7 @@ export async function joinCluster(
     limits: channelLimits(config),
     ...hooks,
   });
-  const calls = new Calls(channel, notices, metrics);
+  const calls = new Calls(channel, notices, metrics, options.tls);
   const keys = withUrl(first, options.url, Date.now());
   try {
     if (known !== undefined) await refuseCopy(calls, [known.descriptor.url, options.url]);

@@ -8,6 +8,7 @@ import type { LogPolicy } from '../../core/contract/log.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Config } from '../../io/config/index.ts';
 import { logKeyFile } from '../../io/config/log-settings.ts';
+import type { ClientTls } from '../../io/files/client-tls.ts';
 import type { Log } from '../../io/log.ts';
 import type { LogReader } from '../../io/store/log-reader.ts';
 import type { Store } from '../../io/store/store.ts';
@@ -21,6 +22,8 @@ export interface LogHost {
   readonly authorities: Map<string, OpenedCa>;
   readonly reader: (log: string) => LogReader | undefined;
   readonly log: Log;
+  /** For connections to cosigners. */
+  readonly tls?: ClientTls;
 }
 
 type LogEngine = Pick<Engine, 'logKey' | 'issueLogged' | 'logFailed' | 'logFault'>;
@@ -117,8 +120,8 @@ export class LogUpkeep {
 
   /** False if there is no key. The log is still served if the vote file is unwritable. */
   #open(): boolean {
-    const { config, authorities, reader, log } = this.#host;
-    this.#opened ??= openNodeLog(config, authorities, reader, log);
+    const { config, authorities, reader, log, tls } = this.#host;
+    this.#opened ??= openNodeLog(config, authorities, reader, log, tls);
     this.#opened?.requireVotes();
     return this.#opened !== undefined;
   }

@@ -2,15 +2,21 @@
 // Invariant: the settings are read again for each email, because they can be reloaded.
 
 import type { Config } from '../../io/config/index.ts';
+import type { ClientTls } from '../../io/files/client-tls.ts';
 import type { Log } from '../../io/log.ts';
 import type { MailWay } from '../../io/validate/email-reply-00.ts';
 import { type AnswerReading, type Judge, readAnswer } from '../../io/validate/mail-answer.ts';
 
 /** Undefined if email challenges are not configured. */
-export function mailWayOf({ emailChallenge, notices }: Config): MailWay | undefined {
+export function mailWayOf(
+  { emailChallenge, notices }: Config,
+  tls: ClientTls,
+  log: Log,
+): MailWay | undefined {
   const { domains, fromAddress: from, replyTo, smtpUrl = notices.smtpUrl } = emailChallenge;
   if (domains.length === 0 || from === undefined || smtpUrl === undefined) return undefined;
-  return { smtpUrl, from, ...(replyTo !== undefined && { replyTo }) };
+  const report = (reason: string) => log.error('acme', 'cannot send a challenge email', { reason });
+  return { server: { url: smtpUrl, tls }, report, from, ...(replyTo !== undefined && { replyTo }) };
 }
 
 /** Reads replies to challenge emails. Logs rejected ones, since no one else would see them. */

@@ -9,6 +9,7 @@ import { callsPeers } from '../../io/config/derived.ts';
 import type { Config } from '../../io/config/index.ts';
 import { logKeyFile, trustAnchorIdOf } from '../../io/config/log-settings.ts';
 import type { LogKey as SigningKey } from '../../io/driver/driver.ts';
+import type { ClientTls } from '../../io/files/client-tls.ts';
 import type { Log } from '../../io/log.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { LogReader } from '../../io/store/log-reader.ts';
@@ -68,6 +69,7 @@ export function openNodeLog(
   authorities: Map<string, OpenedCa>,
   reader: (log: string) => LogReader | undefined,
   log: Log,
+  tls?: ClientTls,
 ): NodeLog | undefined {
   const file = logKeyFile(config);
   const key = config.mtc.enabled ? keyOf(config) : undefined;
@@ -77,7 +79,7 @@ export function openNodeLog(
   const votes = new VoteFile(folder, policy.id);
   log.info('mtc', 'opened', { id, anchor_sha256: fingerprint(anchorPem), founder: policy.founder });
   const read = (): LogReader | undefined => reader(policy.id);
-  const cosigners = new Cosigners(config, id, read, log);
+  const cosigners = new Cosigners(config, id, read, log, tls);
   const ca = openLogCa(caConfig(config), key.key, anchorPem);
   authorities.set(LOG_CA, ca.authority);
   return {

@@ -86,7 +86,7 @@ test('RFC 5424 §6: a message has its header, and RFC 6587 §3.4.1: over TCP its
 test('over TCP, what was said while syslog was away comes once it is back', async () => {
   const [listener, said] = [new Listener(), [] as string[]];
   const port = await listener.open(await freeStablePort());
-  const syslog = new Syslog(`tcp://${HOST}:${port}`, logTo(said), () => 0);
+  const syslog = new Syslog(`tcp://${HOST}:${port}`, logTo(said), undefined, () => 0);
   try {
     void syslog.take(numbered(1, 2));
     await listener.has('{"line":2}');
@@ -115,7 +115,7 @@ test('a syslog that closes what is idle gets the latest lines twice, and not for
   const listener = new Listener();
   const port = await listener.open();
   let nowMs = 0;
-  const syslog = new Syslog(`tcp://${HOST}:${port}`, logTo([]), () => nowMs);
+  const syslog = new Syslog(`tcp://${HOST}:${port}`, logTo([]), undefined, () => nowMs);
   const times = (): number => listener.got.split('{"line":1}').length - 1;
   try {
     void syslog.take(numbered(1));

@@ -8,13 +8,14 @@ import { spawn } from 'node:child_process';
 import { createSocket, type Socket } from 'node:dgram';
 import { lookup } from 'node:dns';
 import { once } from 'node:events';
-import { connect } from 'node:net';
+import { connect, isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { parseSyslogAddress, type SyslogAddress } from '../../io/config/index.ts';
-import { systemRoots } from '../../io/files/system-roots.ts';
+import { CLIENT_CERTIFICATE_FIX, connectionError } from '../../io/connection-error.ts';
+import { type ClientTls, hostTls } from '../../io/files/client-tls.ts';
 import type { Log } from '../../io/log.ts';
 import type { AuditSink, PlacedLine } from './audit-feed.ts';
 
@@ -38,6 +39,7 @@ export class Syslog implements AuditSink {
   readonly #address: string;
   readonly #target: SyslogAddress;
   readonly #log: Log;
+  readonly #tls: ClientTls;
   readonly #nowMs: () => number;
   #waiting: PlacedLine[] = [];
   #sent: { readonly line: PlacedLine; readonly monoMs: number }[] = [];
@@ -51,10 +53,16 @@ export class Syslog implements AuditSink {
   #pause: NodeJS.Timeout | undefined;
 
   /** `address`: the validated setting. `nowMs`: a monotonic clock. */
-  constructor(address: string, log: Log, nowMs: () => number = () => performance.now()) {
+  constructor(
+    address: string,
+    log: Log,
+    tls: ClientTls = hostTls,
+    nowMs: () => number = () => performance.now(),
+  ) {
     this.#address = address;
     this.#target = parseSyslogAddress(address)!;
     this.#log = log;
+    this.#tls = tls;
     this.#nowMs = nowMs;
   }
 
@@ -110,13 +118,18 @@ export class Syslog implements AuditSink {
   }
 
   #open(): Writable {
-    const stream = openStream(this.#target);
+    const stream = openStream(this.#target, this.#tls);
     let reason = 'the connection was closed';
-    stream.on('error', ({ message }) => {
-      reason = message;
+    let advice = '';
+    stream.on('error', (error) => {
+      reason = connectionError(error);
+    });
+    // rsyslog rejects a sender by closing the connection after the handshake, without an alert.
+    stream.once('secureConnect', () => {
+      advice = `; if the server requires a client certificate, ${CLIENT_CERTIFICATE_FIX}`;
     });
     stream.once('close', () => {
-      if (stream === this.#stream) this.#lose(reason);
+      if (stream === this.#stream) this.#lose(reason.includes(';') ? reason : reason + advice);
     });
     this.#openedMonoMs = this.#nowMs();
     return stream;
@@ -174,13 +187,16 @@ export function frameOf(
   return way === 'udp' ? message : `${Buffer.byteLength(message)} ${message}`;
 }
 
-function openStream(target: SyslogAddress): Writable {
+function openStream(target: SyslogAddress, tls: ClientTls): Writable {
   switch (target.way) {
     case 'tcp':
     case 'tls': {
       const { way, host, port } = target;
       const to = { host, port };
-      const socket = way === 'tcp' ? connect(to) : connectTls({ ...to, ca: trusted() });
+      // RFC 6066 §3: SNI must not be an IP address.
+      const sni = isIP(host) === 0 && { servername: host };
+      const socket =
+        way === 'tcp' ? connect(to) : connectTls({ ...to, ...sni, secureContext: tls() });
       socket.setKeepAlive(true, KEEP_ALIVE_MS);
       // No data is expected, but a close by the other end is only noticed when reading.
       return socket.resume().unref();
@@ -189,15 +205,6 @@ function openStream(target: SyslogAddress): Writable {
       return datagrams(target.host, target.port);
     case 'unix':
       return logger(target.path);
-  }
-}
-
-/** The system trust store; undefined (Node.js's bundled roots) if there is none. */
-function trusted(): string | undefined {
-  try {
-    return systemRoots();
-  } catch {
-    return undefined;
   }
 }
 

@@ -26,6 +26,7 @@ import {
   SENDER_REJECTED,
 } from '../../io/channel/refusal.ts';
 import type { PeerPort } from '../../io/driver/driver.ts';
+import type { ClientTls } from '../../io/files/client-tls.ts';
 import type { Metrics } from '../../io/metrics.ts';
 import { ClockSkew } from './clock-skew.ts';
 import { ContactErrors, OTHER_CA, OTHER_NODE, OWN_URL } from './contact-errors.ts';
@@ -62,8 +63,8 @@ export class Calls implements PeerPort {
   readonly #unmet = new ContactErrors();
   #ownUrlDueMs = 0;
   /** Fast calls have their own pool, so that clients do not wait behind large sealed deltas. */
-  readonly #client = new PeerClient();
-  readonly #fastClient = new PeerClient(FAST_CONNECTIONS);
+  readonly #client: PeerClient;
+  readonly #fastClient: PeerClient;
   /** Boot ids of nodes that have completed a handshake but are not members yet. */
   readonly #met = new Map<string, string | undefined>();
   /** Sealed syncs in flight to fetch a session key for waiting clients, by peer. */
@@ -73,7 +74,9 @@ export class Calls implements PeerPort {
   /** Per peer, the monotonic time window in which brief syncs may use the fast channel. */
   readonly #fastTimes = new Map<string, { readonly fromMs: number; readonly untilMs: number }>();
 
-  constructor(channel: Channel, notices: Notices, metrics: Metrics) {
+  constructor(channel: Channel, notices: Notices, metrics: Metrics, tls?: ClientTls) {
+    this.#client = new PeerClient(tls);
+    this.#fastClient = new PeerClient(tls, FAST_CONNECTIONS);
     this.#channel = channel;
     this.#notices = notices;
     this.#metrics = metrics;

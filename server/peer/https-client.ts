@@ -5,7 +5,8 @@
 import { setMaxListeners } from 'node:events';
 import type { IncomingHttpHeaders } from 'node:http';
 import { Agent, buildConnector, type Dispatcher } from 'undici';
-import { ownValue } from '../../core/lib/json.ts';
+import { connectionError } from '../../io/connection-error.ts';
+import { type ClientTls, hostTls } from '../../io/files/client-tls.ts';
 
 export interface PeerRequest {
   /** Base URL, `http:` or `https:`, without a trailing slash. */
@@ -41,17 +42,6 @@ const CONNECT_MS = 5_000;
 /** Shorter than the server's idle timeout (server/http/http.ts), so that we close first. */
 const KEEP_MS = 20_000;
 
-const WORDS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'connection refused',
-  ENOTFOUND: 'host not found',
-  EAI_AGAIN: 'temporary DNS failure',
-  EHOSTUNREACH: 'host unreachable',
-  ENETUNREACH: 'network unreachable',
-  ECONNRESET: 'connection reset',
-  EPIPE: 'connection closed',
-  UND_ERR_SOCKET: 'connection reset',
-  UND_ERR_CONNECT_TIMEOUT: 'connection timed out',
-};
 const BROKEN: readonly string[] = ['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'];
 
 export class PeerClient {
@@ -59,10 +49,10 @@ export class PeerClient {
   readonly #closing = new AbortController();
   #addresses: Addresses = {};
 
-  constructor(connections: number = CONNECTIONS) {
+  constructor(tls: ClientTls = hostTls, connections: number = CONNECTIONS) {
     // Each connection adds a listener.
     setMaxListeners(0, this.#closing.signal);
-    const connect = buildConnector({ timeout: CONNECT_MS, signal: this.#closing.signal });
+    const limits = { timeout: CONNECT_MS, signal: this.#closing.signal };
     this.#agent = new Agent({
       connections,
       keepAliveTimeout: KEEP_MS,
@@ -71,7 +61,8 @@ export class PeerClient {
       headersTimeout: 0,
       bodyTimeout: 0,
       connect: (options, done) => {
-        connect(options, (...outcome) => {
+        const secure = options.protocol === 'https:' && { secureContext: tls() };
+        buildConnector({ ...limits, ...secure })(options, (...outcome) => {
           const [, socket] = outcome;
           if (socket) this.#addresses = { own: socket.localAddress, peer: socket.remoteAddress };
           done(...outcome);
@@ -175,17 +166,17 @@ class Post implements Dispatcher.DispatchHandler {
     this.#resolve({ status, headers, body, isRepeated });
   }
 
-  onResponseError(_: unknown, { code = '', message }: NodeJS.ErrnoException): void {
+  onResponseError(_: unknown, error: NodeJS.ErrnoException): void {
     if (this.#isOver) return;
     // The peer may close an idle connection just as we reuse it, so retry once.
-    if (!this.#isSecond && this.#status === 0 && BROKEN.includes(code)) {
+    if (!this.#isSecond && this.#status === 0 && BROKEN.includes(error.code ?? '')) {
       this.#isSecond = true;
       this.#isRepeated = this.#isSent;
       this.#controller = undefined;
       queueMicrotask(() => this.start());
       return;
     }
-    this.#fail(ownValue(WORDS, code) ?? message);
+    this.#fail(connectionError(error));
   }
 
   get #isSent(): boolean {

@@ -209,7 +209,7 @@ export class Member {
       ...{ gossip: peers, operator, first, names: [], refusals: new Refusals(audit.report) },
       server: {
         ...{ reload, audit, config: () => config, reader, statistics, cosigners: () => [] },
-        ...{ authorities, version: '1.2.3' },
+        ...{ authorities, version: '1.2.3', channels: () => [] },
         readMailAnswer: async () => ({ ok: false, reason: 'this node reads no mails' }) as const,
       },
       pages: openConsole(() => ({ caName: 'Test CA' })),

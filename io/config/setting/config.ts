@@ -25,6 +25,13 @@ export type KeyType = (typeof KEY_TYPES)[number];
 export const TLS_PROTOCOLS = ['TLSv1.2', 'TLSv1.3'] as const;
 export type TlsProtocol = (typeof TLS_PROTOCOLS)[number];
 
+/** The kinds of server that a node connects to over TLS. */
+export const DESTINATIONS = ['smtp', 'webhook', 'syslog', 'cosigners', 'peers'] as const;
+export type Destination = (typeof DESTINATIONS)[number];
+
+export const WEBHOOK_FORMATS = ['generic', 'slack', 'discord', 'teams', 'alertmanager'] as const;
+export type WebhookFormat = (typeof WEBHOOK_FORMATS)[number];
+
 /** RFC 5280 §4.2.1.3, the usages an end-entity certificate can carry. */
 export const KEY_USAGES = [
   'digital_signature',
@@ -57,6 +64,7 @@ export interface Config {
   readonly server: ServerConfig;
   readonly admin: AdminConfig;
   readonly tls: TlsConfig;
+  readonly outbound: OutboundConfig;
   /** Undefined without a [gossip] section: single-node mode. */
   readonly gossip: GossipConfig | undefined;
   readonly mtc: MtcConfig;
@@ -147,6 +155,12 @@ export interface TlsConfig {
 export interface ClientAuthConfig {
   readonly required: boolean;
   readonly caFiles: readonly string[];
+}
+
+export interface OutboundConfig {
+  readonly certFile: string | undefined;
+  readonly keyFile: string | undefined;
+  readonly clientCertFor: readonly Destination[];
 }
 
 export interface GossipConfig {
@@ -254,6 +268,8 @@ export interface EmailChallengeConfig {
 
 export interface NoticesConfig {
   readonly webhookUrl: string | undefined;
+  readonly webhookFormat: WebhookFormat;
+  readonly webhookToken: string | undefined;
   readonly smtpUrl: string | undefined;
   readonly mailFrom: string | undefined;
   readonly mailTo: readonly string[];

@@ -29,6 +29,7 @@ export type FormatName =
   | 'peer-url'
   | 'url'
   | 'webhook-url'
+  | 'bearer-token'
   | 'smtp-url'
   | 'mail-address'
   | 'database-url'
@@ -76,7 +77,12 @@ const FORMATS: Readonly<Record<FormatName, Check>> = {
   'base-url': baseUrl,
   'peer-url': peerUrl,
   url: (text: string): Complaint | undefined => httpUrl(text)?.complaint,
-  'webhook-url': (text: string): Complaint | undefined => httpUrl(text)?.complaint,
+  'webhook-url': (text: string): Complaint | undefined => urlWithLogin(text).complaint,
+  'bearer-token': require_(
+    (text) => /^[\x21-\x7e]{1,4096}$/.test(text),
+    'is not a bearer token',
+    'use only the token, without "Bearer" or spaces',
+  ),
   'smtp-url': require_(
     (text) =>
       /^smtps?:\/\/[\x21-\x7e]+$/.test(text) && URL.canParse(text) && new URL(text).host !== '',
@@ -206,6 +212,26 @@ function httpUrl(text: string): { url?: URL; complaint?: Complaint } {
     return { complaint: { message: 'contains credentials', fix } };
   }
   return { complaint: { message: 'is not a URL', fix: 'use "https://host" or "http://host"' } };
+}
+
+/** Like `httpUrl`, but allows a user name and password. */
+function urlWithLogin(text: string): ReturnType<typeof httpUrl> {
+  const [, scheme, login = '', rest = ''] = /^(\w+:\/\/)([^/?#\s]*)@(.*)$/s.exec(text) ?? [];
+  if (scheme === undefined) return httpUrl(text);
+  // A second "@" means that the password ended the authority early, and would be shown as the host.
+  const isWhole = URL.canParse(text) && !rest.includes('@') && isPercentEncoded(login);
+  if (isWhole) return httpUrl(scheme + rest);
+  const fix = 'percent-encode them, such as %40 for @, %2F for / and %25 for %';
+  return { complaint: { message: 'has credentials with special characters', fix } };
+}
+
+function isPercentEncoded(text: string): boolean {
+  try {
+    decodeURIComponent(text);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 function listenAddress(text: string): Complaint | undefined {

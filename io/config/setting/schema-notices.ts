@@ -1,6 +1,6 @@
 // The settings of [notices]: email and webhook notifications for operators.
 
-import type { NoticesConfig } from './config.ts';
+import { type NoticesConfig, WEBHOOK_FORMATS } from './config.ts';
 import type { Keys } from './setting.ts';
 
 export const NOTICES: Keys<NoticesConfig> = {
@@ -9,8 +9,22 @@ export const NOTICES: Keys<NoticesConfig> = {
     format: 'webhook-url',
     optional: true,
     example: 'https://chat.example.com/hooks/xyz',
-    doc: 'URL to POST notifications to, as JSON. Works with Slack and Mattermost incoming webhooks.',
+    doc: 'URL to POST notifications to. It may include a user name and password.',
     breaks: 'Anyone who knows the URL can post to it.',
+  },
+  webhook_format: {
+    type: 'choice',
+    values: WEBHOOK_FORMATS,
+    default: 'generic',
+    doc: 'The JSON format that the receiver expects. "generic" also works with Mattermost.',
+    breaks: 'Check it with `akamu notify test`.',
+  },
+  webhook_token: {
+    type: 'text',
+    format: 'bearer-token',
+    optional: true,
+    example: 'a-token',
+    doc: 'Bearer token for the webhook. Overrides a password in webhook_url.',
   },
   smtp_url: {
     type: 'text',

@@ -9,6 +9,7 @@ import { EMAIL_CHALLENGE } from './schema-email.ts';
 import { ADMIN, DEBUG, LOG, SERVER, TLS } from './schema-front.ts';
 import { CA, MTC } from './schema-issuing.ts';
 import { NOTICES } from './schema-notices.ts';
+import { OUTBOUND } from './schema-outbound.ts';
 import { POLICY } from './schema-policy.ts';
 import { PROFILES } from './schema-profiles.ts';
 import type { Keys } from './setting.ts';
@@ -226,6 +227,13 @@ export const SCHEMA: Keys<Omit<Config, 'externalSecrets'>> = {
     type: 'section',
     doc: 'TLS for the ACME listener (listen_addr).',
     keys: TLS,
+  },
+  outbound: {
+    type: 'section',
+    doc:
+      'TLS for connections to mail servers, webhooks, syslog, cosigners and peers. They are ' +
+      "verified against the system trust store and this node's own CAs.",
+    keys: OUTBOUND,
   },
   gossip: {
     type: 'section',

@@ -37,6 +37,7 @@ const SCOPES: Table = {
   },
   tls: { perNode: 'enabled cert_file key_file protocols' },
   'tls.client_auth': { shared: 'required', perNode: 'ca_files' },
+  outbound: { perNode: 'cert_file key_file client_cert_for' },
   gossip: {
     shared: 'tombstone_ttl_secs ownership_ttl_secs durability',
     perNode: `peers discovery listen_addr advertise_url interval_secs fan_out
@@ -66,7 +67,10 @@ const SCOPES: Table = {
     perNode: 'smtp_url',
   },
   // Any one node sends the notifications for the whole cluster.
-  notices: { shared: 'webhook_url mail_from mail_to', perNode: 'smtp_url' },
+  notices: {
+    shared: 'webhook_url webhook_format webhook_token mail_from mail_to',
+    perNode: 'smtp_url',
+  },
   log: { perNode: 'level format' },
   debug: { perNode: 'record_dir' },
 };

@@ -3,6 +3,7 @@
 import { ADMIN_ERRORS } from '../../../core/runtime/error-code.ts';
 import type { ConfigError } from '../../../io/config/index.ts';
 import type { SqliteInfo } from '../../../io/store/store.ts';
+import type { ChannelTest } from '../../jobs/channels.ts';
 import type { Reloaded } from '../../node/live-config.ts';
 import type { Day, Reason, Statistics, Week } from '../../records/statistics.ts';
 import {
@@ -72,6 +73,17 @@ export const RELOADED: Schema = object<Extract<Reloaded, { ok: true }>>(
     settingsDrift: optional(SETTINGS_DRIFT),
   },
 );
+
+const CHANNEL_TEST = object<ChannelTest>('ChannelTest', 'The outcome for one channel.', {
+  channel: choice(['webhook', 'mail'], 'The kind of channel.'),
+  target: text('The receiver, without credentials.'),
+  ok: flag('Whether the receiver accepted the notification for all recipients.'),
+  detail: text("The receiver's response, or why delivery failed."),
+});
+
+export const NOTIFICATION_TEST: Schema = object('NotificationTest', 'A test was attempted.', {
+  channels: list(CHANNEL_TEST, 'Empty if no channels are configured.'),
+});
 
 const CONFIG_ERROR = object<ConfigError>('ConfigError', 'An error in the config file.', {
   file: text('File path.'),

@@ -1,0 +1,30 @@
+// The trust store for outgoing TLS connections, and the type through which clients receive it.
+// Never here: which CAs and client certificate a running node adds (server/http/outbound-tls.ts).
+
+import { readFileSync } from 'node:fs';
+import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
+import { systemRoots } from './system-roots.ts';
+
+/** Returns the trusted CAs and the client certificate for a new connection. Never throws. */
+export type ClientTls = () => SecureContext;
+
+/** Trusts the host's CAs, and presents no certificate. */
+export const hostTls: ClientTls = () => createSecureContext({ ca: [...hostTrust()] });
+
+/**
+ * The system trust store, or the roots bundled with Node.js if there is none, and the file in
+ * NODE_EXTRA_CA_CERTS, which Node.js ignores once it is given a list of CAs.
+ */
+export function hostTrust(): readonly string[] {
+  const extraFile = process.env['NODE_EXTRA_CA_CERTS'];
+  const extra = extraFile ? orEmpty(() => readFileSync(extraFile, 'utf8')) : '';
+  return [orEmpty(systemRoots) || rootCertificates.join('\n'), extra];
+}
+
+function orEmpty(read: () => string): string {
+  try {
+    return read();
+  } catch {
+    return '';
+  }
+}

@@ -1,0 +1,113 @@
+// The one TLS policy for outgoing connections: SMTP, webhooks, syslog, cosigners and peers. They
+// trust the host's CAs and this node's own, and present a client certificate where configured.
+// Invariant: a client certificate that cannot be loaded or renewed is logged, and the last good one
+// stays in use. Never here: validation, which trusts no CA (io/validate/connect.ts).
+
+import { X509Certificate } from 'node:crypto';
+import { createSecureContext, type SecureContext } from 'node:tls';
+import type { Config } from '../../io/config/index.ts';
+import type { Destination } from '../../io/config/setting/config.ts';
+import { type ClientTls, hostTrust } from '../../io/files/client-tls.ts';
+import { tlsTrust } from '../../io/files/trust-anchors.ts';
+import type { Log } from '../../io/log.ts';
+import { accountOf } from '../../io/operator-error.ts';
+import type { CertificateAuthority, OpenedCa } from '../ca/ca.ts';
+import type { OwnCertificate, TlsIdentity } from '../node/own-certificate.ts';
+import { fromFiles, type IdentitySource, identitySource, type Withdrawn } from './tls.ts';
+
+export interface OutboundOptions {
+  readonly config: Config;
+  readonly authorities: ReadonlyMap<string, OpenedCa>;
+  /** The CA that issues the node's own client certificate. */
+  readonly issuing: () => CertificateAuthority;
+  readonly issued: (own: OwnCertificate) => void;
+  readonly isRevoked: Withdrawn;
+  readonly log: Log;
+}
+
+/** After a failure to issue a certificate, connections do not try again for this long. */
+const RETRY_MS = 60_000;
+
+export class OutboundTls {
+  readonly #options: OutboundOptions;
+  readonly #source: IdentitySource;
+  /** Built on first use, because parsing a trust store takes tens of milliseconds. */
+  readonly #contexts = new Map<TlsIdentity | undefined, SecureContext>();
+  #identity: TlsIdentity | undefined;
+  #revoked: TlsIdentity | undefined;
+  #retryAtMs = 0;
+
+  /** Throws an OperatorError if the configured certificate files are unusable. */
+  constructor(options: OutboundOptions) {
+    const { config, issuing, issued } = options;
+    const { certFile, keyFile } = config.outbound;
+    this.#options = options;
+    if (certFile !== undefined && keyFile !== undefined) {
+      this.#source = fromFiles(certFile, keyFile, 'outbound');
+      this.#identity = this.#source(Date.now());
+    } else {
+      const tls = { ...config.tls, certFile: undefined, keyFile: undefined };
+      this.#source = identitySource({ ...config, tls }, issuing, issued);
+    }
+  }
+
+  to(destination: Destination): ClientTls {
+    const isPresented = this.#options.config.outbound.clientCertFor.includes(destination);
+    return () => this.#context(isPresented ? this.#currentIdentity() : undefined);
+  }
+
+  /** Makes new connections reread the system trust store and the node's CAs. */
+  reload(): void {
+    this.#contexts.clear();
+    this.#retryAtMs = 0;
+  }
+
+  #context(identity: TlsIdentity | undefined): SecureContext {
+    const context =
+      this.#contexts.get(identity) ??
+      createSecureContext({ ca: [...hostTrust(), this.#ownTrust()], ...identity });
+    this.#contexts.set(identity, context);
+    return context;
+  }
+
+  /** The root of each CA, or its intermediate if this node does not have the root. */
+  #ownTrust(): string {
+    const { config, authorities } = this.#options;
+    const cas = config.ca.flatMap(({ id }) => authorities.get(id) ?? []);
+    const issuers = cas.flatMap((ca) => [ca, ...ca.heirs]);
+    return tlsTrust(issuers.map((ca) => new X509Certificate(ca.rootPem ?? ca.chainPem)));
+  }
+
+  /** The node's own certificate is issued on first use, so a node that needs none has none. */
+  #currentIdentity(): TlsIdentity | undefined {
+    const nowMs = Date.now();
+    if (nowMs < this.#retryAtMs) return this.#identity;
+    try {
+      const next = this.#source(nowMs, this.#revoked === this.#identity);
+      if (next === undefined) this.#checkRevocation();
+      else {
+        this.#contexts.clear();
+        this.#identity = next;
+      }
+    } catch (error) {
+      this.#retryAtMs = nowMs + RETRY_MS;
+      const reason = accountOf(error);
+      this.#options.log.error('tls', 'cannot renew the client certificate', { reason });
+    }
+    return this.#identity;
+  }
+
+  /** Runs in the background, so the connection after this one gets the replacement. */
+  #checkRevocation(): void {
+    const identity = this.#identity;
+    if (identity === undefined) return;
+    const serial = new X509Certificate(identity.cert).serialNumber.toLowerCase();
+    this.#options.isRevoked(serial).then(
+      (isRevoked) => {
+        if (isRevoked) this.#revoked = identity;
+      },
+      // Database outages are reported elsewhere.
+      () => {},
+    );
+  }
+}
