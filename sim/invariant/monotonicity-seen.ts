@@ -15,6 +15,7 @@ import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CommandAnswers, type Told } from '../check/command-answers.ts';
 import { about } from '../check/explanation.ts';
 import { hidesStatus, type Shown, shownBy } from '../check/seen.ts';
+import { isExempt } from '../release/release.ts';
 import type { WorldView } from '../world/world.ts';
 
 const KIND_OF: { readonly [route: string]: string } = {
@@ -122,6 +123,8 @@ function doneAgain(
   const act = `${command.kind} ${id}`;
   // A certificate revoked for another reason can still be marked as compromised, once.
   const isMore = command.kind === 'revoke' && command.reason === REVOCATION_REASONS.keyCompromise;
+  // A release that does not record compromised keys cannot tell that it has done so.
+  if (isMore && isExempt(world.nodes[node]!, 'reported-keys')) return undefined;
   const whole = isMore ? `${act} as compromised` : act;
   const isAgain = did.has(whole) && bodyOf(response)['changed'] === true;
   did.add(act).add(whole);
