@@ -10,16 +10,21 @@ import { verifyChain } from './openssl.ts';
 import { isInstalled } from './program.ts';
 import type { Scenario } from './scenario.ts';
 import { SCRIPT_CLIENTS } from './script-clients.ts';
-import { SERVER_CLIENTS } from './server-clients.ts';
+import { SERVER_CLIENTS, TRAEFIK } from './server-clients.ts';
 import type { Stage } from './stage.ts';
 import type { Client } from './visit.ts';
+
+/** These take part only where they are installed: Ansible is 290 MB, and Debian has no Traefik. */
+const OPTIONAL_CLIENTS = [ANSIBLE, TRAEFIK];
+export const ABSENT_CLIENTS: readonly Client[] = OPTIONAL_CLIENTS.filter(({ programs }) => {
+  return !programs.every(isInstalled);
+});
 
 const CLIENTS: readonly Client[] = [
   ...SERVER_CLIENTS,
   ...SCRIPT_CLIENTS,
   ...LIBRARY_CLIENTS,
-  // 290 MB to install: it takes part where it is there.
-  ...(ANSIBLE.programs.every(isInstalled) ? [ANSIBLE] : []),
+  ...OPTIONAL_CLIENTS.filter((client) => !ABSENT_CLIENTS.includes(client)),
 ];
 
 export const CLIENT_SCENARIOS: readonly Scenario[] = [

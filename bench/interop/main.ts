@@ -9,7 +9,7 @@ import { atExit } from '../rig/scope.ts';
 import { conclude } from '../rig/verdict.ts';
 import { ADDRESS_SCENARIOS } from './address-scenarios.ts';
 import { CERTBOT_SCENARIOS } from './certbot-scenarios.ts';
-import { CLIENT_SCENARIOS } from './client-scenarios.ts';
+import { ABSENT_CLIENTS, CLIENT_SCENARIOS } from './client-scenarios.ts';
 import { CLUSTER_SCENARIOS } from './cluster-scenarios.ts';
 import { DEVICE_SCENARIOS } from './device-scenarios.ts';
 import { DnsDesk } from './dns-desk.ts';
@@ -47,6 +47,8 @@ if (scenarios.length === 0) {
   console.error(`no scenario has "${word}" in its title, or its client is not installed`);
   process.exit(2);
 }
+
+for (const { title } of ABSENT_CLIENTS) console.log(`${title} is optional and not installed`);
 
 const parent = mkdtempSync(join(tmpdir(), 'akamu-interop-'));
 const remove = atExit(() => rmSync(parent, { recursive: true, force: true }));

@@ -13,6 +13,8 @@ export const SERVER_CLIENTS: readonly Client[] = [
   { title: 'Apache with mod_md', programs: ['apache2'], obtain: apache },
 ];
 
+export const TRAEFIK: Client = { title: 'Traefik', programs: ['traefik'], obtain: traefik };
+
 async function caddy(visit: Visit): Promise<string> {
   const { home, name, directoryUrl, trustFile, httpPort, tlsAlpnPort } = visit;
   const [port = 0] = await freeStablePorts(1);
@@ -87,6 +89,50 @@ async function apache(visit: Visit): Promise<string> {
   // There it waits for the next start of Apache.
   const chain = join(home, 'md', 'staging', name, 'pubcert.pem');
   await runUntil(() => isWritten(chain), 'apache2', ['-f', configFile, '-D', 'FOREGROUND']);
+  return chain;
+}
+
+/** Configured as in docs/clients.md. */
+async function traefik(visit: Visit): Promise<string> {
+  const { home, name, directoryUrl, trustFile, httpPort } = visit;
+  const [port = 0] = await freeStablePorts(1);
+  // JSON is valid YAML.
+  const write = (file: string, content: object): string => {
+    writeFileSync(join(home, file), JSON.stringify(content));
+    return join(home, file);
+  };
+  const site = {
+    rule: `Host(\`${name}\`)`,
+    entryPoints: ['websecure'],
+    service: 'noop@internal',
+    tls: { certResolver: 'private' },
+  };
+  const storage = join(home, 'acme.json');
+  const acme = {
+    caServer: directoryUrl,
+    email: 'ops@example.test',
+    storage,
+    httpChallenge: { entryPoint: 'web' },
+  };
+  const configFile = write('traefik.yml', {
+    global: { checkNewVersion: false, sendAnonymousUsage: false },
+    entryPoints: {
+      web: { address: `127.0.0.1:${httpPort}` },
+      websecure: { address: `127.0.0.1:${port}` },
+    },
+    providers: { file: { filename: write('routers.yml', { http: { routers: { site } } }) } },
+    certificatesResolvers: { private: { acme } },
+  });
+  // Traefik rewrites its storage in place, so the file is not always valid JSON.
+  const stored = (): string | undefined => {
+    const text = existsSync(storage) ? readFileSync(storage, 'utf8') : '';
+    return /"certificate": *"([^"]+)"/.exec(text)?.[1];
+  };
+  const environment = { HOME: home, LEGO_CA_CERTIFICATES: trustFile };
+  const args = ['--configFile', configFile];
+  await runUntil(() => stored() !== undefined, 'traefik', args, environment);
+  const chain = join(home, 'chain.pem');
+  writeFileSync(chain, Buffer.from(stored()!, 'base64'));
   return chain;
 }
 
