@@ -26,7 +26,7 @@ export const RELYING_PARTY_SCENARIOS: readonly Scenario[] = [
     play: wholeChain,
   },
   {
-    title: 'Java checks revocation as it does by itself, and nginx and curl with our lists',
+    title: 'Java checks revocation as it does by itself, and nginx and curl with crl.pem',
     programs: ['lego', 'openssl', 'curl', 'java', 'nginx'],
     oneServer: PLAIN,
     play: otherPrograms,
@@ -108,6 +108,14 @@ public class Pkix {
 async function otherPrograms(stage: Stage): Promise<void> {
   const all = await held(stage);
   const { akamu, good, revoked, file, lists } = all;
+  await succeed('curl', [
+    '-fsS',
+    '--cacert',
+    akamu.rootFile,
+    '-o',
+    lists,
+    `${akamu.baseUrl}/ca/crl.pem`,
+  ]);
   const source = stage.path('Pkix.java');
   writeFileSync(source, PKIX);
   const java = ['-Dcom.sun.security.enableCRLDP=true', source, akamu.rootFile];

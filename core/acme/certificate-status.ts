@@ -25,10 +25,14 @@ export function certificateStatus(call: Call): Outcome {
   if (certificate === undefined || certificateSpec(certificate).ca !== ca.id) {
     throw problem('malformed', 'this certificate was not issued by this CA', { status: 404 });
   }
-  const { notBeforeMs } = certificateSpec(certificate);
+  const { notBeforeMs, notAfterMs } = certificateSpec(certificate);
+  const expires = formatTime(notAfterMs);
   const headers = { 'Cache-Control': 'no-cache' };
   if (storedStatus(certificate, 'status') !== 'revoked') {
-    return answer(200, { headers, body: { status: 'good', since: formatTime(notBeforeMs) } });
+    return answer(200, {
+      headers,
+      body: { status: 'good', since: formatTime(notBeforeMs), expires },
+    });
   }
   // A Byzantine peer may mark a certificate as revoked without a time or a reason.
   const atMs = registerMember(certificate, 'revocation', 'atMs');
@@ -40,6 +44,7 @@ export function certificateStatus(call: Call): Outcome {
       status: 'revoked',
       since: formatTime(typeof atMs === 'number' ? atMs : notBeforeMs),
       reason: isKnown ? reason : REVOCATION_REASONS.unspecified,
+      expires,
     },
   });
 }

@@ -8,6 +8,7 @@ import { first } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
 import { toBase64 } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
+import { pemBlock } from '../lib/pem.ts';
 import { audit } from '../object/audit-trail.ts';
 import { certificatePath } from '../object/creator.ts';
 import { certificateSpec, issuedCertificate, SERVER, storedStatus } from '../object/records.ts';
@@ -110,16 +111,7 @@ export function chainOf(
   chain: 'chainPem' | 'fullChainPem' = 'chainPem',
 ): string {
   const { ca, der } = certificateSpec(certificate);
-  return toPem(der) + (openedCa(policy, ca) ?? issuingCa(policy))[chain];
-}
-
-/** PEM (RFC 7468) of a certificate that is already base64. */
-function toPem(base64: string): string {
-  const lines: string[] = [];
-  for (let start = 0; start < base64.length; start += 64) {
-    lines.push(base64.slice(start, start + 64));
-  }
-  return `-----BEGIN CERTIFICATE-----\n${lines.join('\n')}\n-----END CERTIFICATE-----\n`;
+  return pemBlock('CERTIFICATE', der) + (openedCa(policy, ca) ?? issuingCa(policy))[chain];
 }
 
 function findCertificate(tx: Transaction, der: Uint8Array): Draft {

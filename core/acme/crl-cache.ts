@@ -1,6 +1,9 @@
 // This process's CRL cache. For each CA: the latest CRL requested, its DER once it is signed, and
 // whether it is stale. Invariant: a CRL is replaced only by one that was requested later.
 
+import { toBase64 } from '../lib/bytes.ts';
+import { CRL_LABEL, pemBlock } from '../lib/pem.ts';
+
 interface Ordered {
   readonly number: number;
   readonly thisUpdateMs: number;
@@ -9,6 +12,7 @@ interface Ordered {
 
 interface List extends Ordered {
   readonly der?: Uint8Array;
+  readonly pem?: string;
   /** A certificate was revoked after this CRL was requested. */
   readonly stale: boolean;
 }
@@ -27,6 +31,14 @@ export class CrlCache {
   finish(ca: string, number: number, der: Uint8Array): void {
     const list = this.#lists.get(ca);
     if (list?.number === number) this.#lists.set(ca, { ...list, der });
+  }
+
+  /** The CA's signed CRL in PEM. It is encoded once, on first use, because it can be megabytes. */
+  pem(ca: string): string {
+    const list = this.#lists.get(ca)!;
+    const pem = list.pem ?? pemBlock(CRL_LABEL, toBase64(list.der!));
+    this.#lists.set(ca, { ...list, pem });
+    return pem;
   }
 
   /** A certificate of this CA was revoked. */

@@ -65,6 +65,41 @@ test('RFC 5280 §5.1.2.5: a list says when the next one comes', () => {
   assert.is(nextUpdateMs, rig.now.wallMs + POLICY.cas[0].crlNextUpdateMs);
 });
 
+test("a CRL does not outlast its CA's certificate, and is rebuilt before it expires", () => {
+  const validUntilMs = new Rig().now.wallMs + 60_000;
+  const rig = new Rig({ policy: { cas: [{ ...POLICY.cas[0], validUntilMs }] } });
+  fetch(new Client(rig));
+  rig.advance(30_000);
+  fetch(new Client(rig));
+  assert.equal(
+    rig.listOrders.map(({ nextUpdateMs }) => nextUpdateMs),
+    [validUntilMs, validUntilMs],
+  );
+});
+
+test("crl.pem has the CRLs of a CA's unexpired issuers and of its root, and is as fresh", () => {
+  const first = { ...POLICY.cas[0], rootListDer: btoa('root') };
+  const next = { ...first, id: 'default.b', successorOf: 'default' };
+  const expired = { ...next, id: 'default.a', validUntilMs: 1 };
+  const rig = new Rig({ policy: { cas: [first, expired, next, { ...POLICY.cas[0], id: 'lab' }] } });
+  const client = Client.registered(rig);
+  const crlsIn = ({ text }: Reply): string[] => {
+    const blocks = text.matchAll(/-----BEGIN X509 CRL-----\n([^-]+)-----END X509 CRL-----\n/g);
+    return [...blocks].map(([, base64]) => atob(base64!));
+  };
+  const before = accepted(fetch(client, '/ca/crl.pem'));
+  assert.is(before.header('content-type'), 'application/x-pem-file');
+  assert.equal(crlsIn(before), ['[]', '[]', 'root']);
+  assert.is(fetch(client, '/ca/default.b/crl.pem').header('etag'), before.header('etag'));
+  const serial = revoked(client, 'a.example.com');
+  const after = fetch(client, '/ca/default/crl.pem');
+  assert.equal(crlsIn(after), [`["${serial}"]`, '[]', 'root']);
+  assert.is.not(after.header('etag'), before.header('etag'));
+  assert.is(crlsIn(fetch(client, '/ca/lab/crl.pem')).length, 1, 'its root has no CRL');
+  const built = rig.listOrders.map(({ ca }) => ca);
+  assert.equal(built, ['default', 'default.b', 'default', 'lab']);
+});
+
 test('RFC 5280 §5: after a revocation the next list holds it', () => {
   const rig = new Rig();
   const client = Client.registered(rig);

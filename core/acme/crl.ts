@@ -12,6 +12,8 @@
 import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { CaPolicy } from '../contract/policy.ts';
+import { toBase64Url } from '../lib/bytes.ts';
+import { CRL_LABEL, pemBlock } from '../lib/pem.ts';
 import { CLOCK_GRACE_MS } from '../lib/time.ts';
 import { slot } from '../runtime/context.ts';
 import type { Memory } from '../runtime/transaction.ts';
@@ -22,37 +24,74 @@ import type { CrlCache } from './crl-cache.ts';
 import type { Call } from './request.ts';
 import { crlsOf } from './state.ts';
 
-/** The number of the CRL that a request waits for. */
-const waitingOf = slot((_: Memory): { number?: number } => ({}));
+/** By CA, the number of the CRL that a request waits for. */
+const waitingOf = slot((_: Memory) => new Map<string, number>());
 
-/** GET /ca/crl: a CRL that was requested after every revocation the client may have seen. */
+/** GET /ca/crl: one issuer's CRL, in DER. */
 export function revocationList(call: Call): Outcome {
   const { tx } = call;
-  const [lists, waiting] = [crlsOf(tx.node), waitingOf(tx.memory)];
   const ca = askedCa(call);
+  const list = freshCrl(tx, ca);
+  if (list === undefined) return waitFor('crl', ca.id, LIMITS.finalizeWaitMs);
+  return crlAnswer(list.der, 'application/pkix-crl', `${list.number}-${tagOf(tx)}`);
+}
+
+/**
+ * GET /ca/crl.pem: all CRLs needed to check a CA's certificates up to the root, in the one file
+ * that nginx, HAProxy and OpenSSL expect. A re-keyed CA has a CRL for each unexpired issuer.
+ */
+export function chainCrls(call: Call): Outcome {
+  const { tx, policy } = call;
+  const { id, successorOf: configured = id } = askedCa(call);
+  const all = policy.cas.filter((ca) => (ca.successorOf ?? ca.id) === configured);
+  const unexpired = all.filter(({ validUntilMs }) => tx.now.wallMs < validUntilMs);
+  const issuers = unexpired.length > 0 ? unexpired : all;
+  // A miss restarts the handler, which must not happen after a build was ordered.
+  tx.need(issuers.map((ca) => ({ kind: 'crl', id: ca.id })));
+  const lists = issuers.map((ca) => freshCrl(tx, ca));
+  const pending = issuers[lists.indexOf(undefined)];
+  if (pending !== undefined) return waitFor('crl', pending.id, LIMITS.finalizeWaitMs);
+  const ofRoots = [...new Set(issuers.flatMap(({ rootListDer }) => rootListDer ?? []))];
+  const blocks = [
+    ...issuers.map((ca) => crlsOf(tx.node).pem(ca.id)),
+    ...ofRoots.map((base64) => pemBlock(CRL_LABEL, base64)),
+  ];
+  const numbers = issuers.map((ca, index) => `${ca.id}/${lists[index]!.number}`);
+  const etag = toBase64Url(tx.primitives.sha256([tagOf(tx), ...numbers, ...ofRoots].join(' ')));
+  return crlAnswer(blocks.join(''), 'application/x-pem-file', etag);
+}
+
+/** Caches must revalidate, so they never hide a revocation. The ETag keeps that cheap. */
+function crlAnswer(body: Uint8Array | string, contentType: string, etag: string): Outcome {
+  const headers = { 'Cache-Control': 'no-cache', ETag: `"${etag}"` };
+  return answer(200, { body, contentType, headers });
+}
+
+/**
+ * A CRL that was requested after every revocation the client may have seen. Undefined while it is
+ * being built; throws 503 if that took too long.
+ */
+function freshCrl(
+  tx: Transaction,
+  ca: CaPolicy,
+): { readonly number: number; readonly der: Uint8Array } | undefined {
+  const [lists, waiting] = [crlsOf(tx.node), waitingOf(tx.memory)];
   const list = lists.current(ca.id);
   const { wallMs } = tx.now;
   // A `thisUpdate` in the future means that the clock was set back.
   const isInTime = list !== undefined && list.thisUpdateMs <= wallMs && wallMs < list.renewAtMs;
   const isFresh = isInTime && !list.stale;
-  const awaited = waiting.number;
+  const awaited = waiting.get(ca.id);
   const isGood = isFresh || (awaited !== undefined && list !== undefined && list.number >= awaited);
-  if (isGood && list.der !== undefined) {
-    return answer(200, {
-      body: list.der,
-      contentType: 'application/pkix-crl',
-      // Caches must revalidate, so they never hide a revocation. The ETag keeps that cheap.
-      headers: { 'Cache-Control': 'no-cache', ETag: `"${list.number}-${tagOf(tx)}"` },
-    });
-  }
+  if (isGood && list.der !== undefined) return { number: list.number, der: list.der };
   if (tx.memory.waited) {
     throw problem('serverInternal', 'the CRL is not ready yet', { status: 503 });
   }
   // One build at a time: starting another would discard the CRL that earlier requests wait for.
   const isInProgress = list !== undefined && list.der === undefined;
   if (!isGood && !isInProgress) order(tx, ca, lists);
-  if (isGood || !isInProgress) waiting.number = lists.current(ca.id)!.number;
-  return waitFor('crl', ca.id, LIMITS.finalizeWaitMs);
+  if (isGood || !isInProgress) waiting.set(ca.id, lists.current(ca.id)!.number);
+  return undefined;
 }
 
 /** Caches a signed CRL and wakes the requests that wait for it. */
@@ -70,11 +109,14 @@ function order(tx: Transaction, ca: CaPolicy, lists: CrlCache): void {
   const number = Math.min(next, Number.MAX_SAFE_INTEGER);
   const nowMs = tx.now.wallMs;
   const thisUpdateMs = nowMs - CLOCK_GRACE_MS;
+  // A CRL does not outlast its issuer's certificate, unless that has already expired.
+  const leftMs = ca.validUntilMs - nowMs;
+  const lifetimeMs = leftMs > 0 ? Math.min(ca.crlNextUpdateMs, leftMs) : ca.crlNextUpdateMs;
   tx.put('crl', ca.id, { number, ...(shown !== undefined && { shown }) });
   lists.begin(ca.id, {
     number,
     thisUpdateMs,
-    renewAtMs: nowMs + Math.floor(ca.crlNextUpdateMs / 2),
+    renewAtMs: nowMs + Math.floor(lifetimeMs / 2),
   });
   tx.emit({
     kind: 'build-crl',
@@ -84,7 +126,7 @@ function order(tx: Transaction, ca: CaPolicy, lists: CrlCache): void {
     // Older versions did not store this, but their CRL numbers are Unix seconds.
     shownMs: Number(shown ?? Number(before ?? 0) * 1000),
     thisUpdateMs,
-    nextUpdateMs: nowMs + ca.crlNextUpdateMs,
+    nextUpdateMs: nowMs + lifetimeMs,
   });
 }
 

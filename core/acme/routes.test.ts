@@ -21,6 +21,8 @@ const OPEN = [
   '/ca/root.crl',
   '/ca/default/root.crl',
   '/ca/chain',
+  '/ca/crl.pem',
+  '/ca/default/crl.pem',
   '/ca/default/status/0a',
 ];
 const SIGNED = [

@@ -35,7 +35,7 @@ import {
 import { downloadCertificate, downloadFullChain, revokeCertificate } from './certificate.ts';
 import { certificateStatus } from './certificate-status.ts';
 import { respondToChallenge } from './challenge.ts';
-import { revocationList } from './crl.ts';
+import { chainCrls, revocationList } from './crl.ts';
 import { directory, newNonce } from './directory.ts';
 import { finalizeOrder } from './finalize.ts';
 import { changeKey } from './key-change.ts';
@@ -83,6 +83,8 @@ const ROUTES: readonly Route[] = [
   open('renewal-info', 'acme/renewal-info/*', renewalInformation, 'records'),
   open('crl', CA_PATHS.crl, revocationList, 'records'),
   open('crl-of', CA_PATHS['crl-of'], revocationList, 'records'),
+  open('crl-pem', CA_PATHS['crl-pem'], chainCrls, 'records'),
+  open('crl-pem-of', CA_PATHS['crl-pem-of'], chainCrls, 'records'),
   open('issuer', CA_PATHS.issuer, issuingCertificate),
   open('issuer-of', CA_PATHS['issuer-of'], issuingCertificate),
   open('root', CA_PATHS.root, rootPem),

@@ -6,6 +6,9 @@
 export const CA_PATHS = {
   crl: 'ca/crl',
   'crl-of': 'ca/*/crl',
+  /** The CRLs of a CA's whole chain, PEM. */
+  'crl-pem': 'ca/crl.pem',
+  'crl-pem-of': 'ca/*/crl.pem',
   /** The issuing certificate, DER. */
   issuer: 'ca/issuer.cer',
   'issuer-of': 'ca/*/issuer.cer',

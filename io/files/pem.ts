@@ -3,6 +3,7 @@
 // Invariant: a block's content is strict base64, or else is treated as empty.
 
 import { fromBase64 } from '../../core/lib/bytes.ts';
+import { pemBlock } from '../../core/lib/pem.ts';
 
 export interface PemBlock {
   /** Such as `CERTIFICATE`. */
@@ -26,11 +27,7 @@ const BEGINNING = new RegExp(`${DASHES}BEGIN ([A-Z0-9 ]{1,64})${DASHES}`);
 
 /** One PEM block, newline at the end. */
 export function toPem(label: string, der: Uint8Array): string {
-  const lines =
-    Buffer.from(der)
-      .toString('base64')
-      .match(/.{1,64}/g) ?? [];
-  return `-----BEGIN ${label}-----\n${lines.join('\n')}\n-----END ${label}-----\n`;
+  return pemBlock(label, Buffer.from(der).toString('base64'));
 }
 
 /** All blocks, in order. */

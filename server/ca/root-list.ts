@@ -4,6 +4,7 @@
 // Invariant: each CRL has all entries of the previous one, and a higher number.
 // Never here: CRLs of leaf certificates (server/node/crl-source.ts).
 
+import { CRL_LABEL } from '../../core/lib/pem.ts';
 import { CLOCK_GRACE_MS } from '../../core/lib/time.ts';
 import { fromPem } from '../../io/files/pem.ts';
 import type { Certificate } from '../x509/certificate.ts';
@@ -13,7 +14,7 @@ import type { Issuer } from '../x509/issuer.ts';
 import { attempt } from '../x509/refusal.ts';
 import { wholeSecond } from './profile.ts';
 
-export const CRL_LABEL = 'X509 CRL';
+export { CRL_LABEL };
 
 /** The root's next CRL, as DER. */
 export function signRootList(

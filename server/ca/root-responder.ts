@@ -45,10 +45,12 @@ export function rootAbove(
   if (issued.length === 0) return undefined;
   const standings = new Map<string, Standing>();
   for (const { certificate: below } of issued) {
-    standings.set(below.serial, { status: 'good', sinceMs: below.notBeforeMs });
+    const { serial, notBeforeMs: sinceMs, notAfterMs: expiresMs } = below;
+    standings.set(serial, { status: 'good', sinceMs, expiresMs });
   }
   for (const { serial, atMs, reason } of rootList?.revoked ?? []) {
-    standings.set(serial, { status: { atMs, reason }, sinceMs: atMs });
+    const expiresMs = standings.get(serial)?.expiresMs ?? certificate.notAfterMs;
+    standings.set(serial, { status: { atMs, reason }, sinceMs: atMs, expiresMs });
   }
   let retryMs = Number.NEGATIVE_INFINITY;
   return {

@@ -101,8 +101,9 @@ function judged(ca: OpenedCa, { der }: OcspAnswer, file?: string): string {
   return openssl('ocsp', ...response, ...asked);
 }
 
-const good = { status: 'good', since: formatTime(Date.now() - DAY_MS) };
-const revoked = { status: 'revoked', since: formatTime(Date.now() - 60_000), reason: 1 };
+const expires = formatTime(NOW_MS + 89 * DAY_MS);
+const good = { status: 'good', since: formatTime(Date.now() - DAY_MS), expires };
+const revoked = { status: 'revoked', since: formatTime(Date.now() - 60_000), reason: 1, expires };
 const ca = opened('first');
 const leaf = issued(ca);
 
@@ -238,6 +239,26 @@ test('an answer about a certificate that has yet to begin is valid now', async (
     const { fresh } = await successful(all, requestFor(ca, [leaf.file]));
     assert.ok(fresh!.thisUpdateMs <= nowMs && fresh!.nextUpdateMs > nowMs, `${days}`);
   }
+});
+
+test('no response outlasts its certificate, and an expired certificate gets none', async () => {
+  const expiresMs = Math.floor(NOW_MS / 1000) * 1000 + 600_000;
+  const request = requestFor(ca, [leaf.file]);
+  for (const status of [good, revoked]) {
+    const known: Known = new Map([[leaf.serial, { ...status, expires: formatTime(expiresMs) }]]);
+    const answer = await successful(responses([ca], known), request);
+    const [, nextUpdate = ''] = /Next Update: (.*)/.exec(judged(ca, answer, leaf.file)) ?? [];
+    assert.is(Date.parse(nextUpdate), expiresMs);
+    const later = responses([ca], known, { nowMs: () => expiresMs });
+    assert.is(await later.answer(request), 'unauthorized');
+  }
+});
+
+test("no response outlasts its CA's certificate", async () => {
+  const status = { ...good, expires: formatTime(ca.expiresMs + DAY_MS) };
+  const all = responses([ca], new Map([[leaf.serial, status]]), { nowMs: () => ca.expiresMs - 1 });
+  const { fresh } = await successful(all, requestFor(ca, [leaf.file]));
+  assert.is(fresh!.nextUpdateMs, ca.expiresMs);
 });
 
 test('a flood is answered with what is there, and then turned away', async () => {

@@ -117,11 +117,18 @@ export class OcspResponses {
     const stepMs = validityMs / 2;
     const step = { startMs: Math.floor(nowMs / stepMs) * stepMs, validityMs };
     // thisUpdate doubles as the signing time, so it must not precede the signer's certificate.
-    const { notBeforeMs } = certificateOf(ca);
+    const { notBeforeMs, notAfterMs } = certificateOf(ca);
     const responses = certIds.map(({ der }, index): SingleResponse => {
-      const { thisUpdateMs, ...rest } = stated(standings[index]!, step, nowMs);
-      return { certId: der, ...rest, thisUpdateMs: Math.max(thisUpdateMs, notBeforeMs) };
+      const { status, thisUpdateMs, nextUpdateMs } = stated(standings[index]!, step, nowMs);
+      return {
+        certId: der,
+        status,
+        thisUpdateMs: Math.max(thisUpdateMs, notBeforeMs),
+        nextUpdateMs: Math.min(nextUpdateMs, notAfterMs),
+      };
     });
+    // No response outlasts the certificate or its issuer, so there is none once either has expired.
+    if (responses.some(({ nextUpdateMs }) => nextUpdateMs <= nowMs)) return 'unauthorized';
     const isCommon = responses.length === 1 && standings[0] !== 'unknown';
     const [fresh] = isCommon ? responses : [];
     const key = fresh && keyOf(ca, fresh);
@@ -221,11 +228,11 @@ function stated(
     const [thisUpdateMs, nextUpdateMs] = [nowMs - CLOCK_GRACE_MS, nowMs + UNKNOWN_MS];
     return { status: 'unknown', thisUpdateMs, nextUpdateMs };
   }
-  const { status, sinceMs } = standing;
+  const { status, sinceMs, expiresMs } = standing;
   // The certificate may not be valid yet (RFC 8555 §7.4), but the response must be.
   const isSoon = sinceMs - CLOCK_GRACE_MS > nowMs;
   const thisUpdateMs = (isSoon ? startMs : Math.max(startMs, sinceMs)) - CLOCK_GRACE_MS;
-  return { status, thisUpdateMs, nextUpdateMs: startMs + validityMs };
+  return { status, thisUpdateMs, nextUpdateMs: Math.min(startMs + validityMs, expiresMs) };
 }
 
 /** The cache key: everything that determines the signed bytes. */
@@ -240,13 +247,15 @@ function keyOf(ca: Speaker, response: SingleResponse): string {
 function standingIn(response: WebResponse | undefined): Standing | 'unknown' | 'tryLater' {
   if (response?.status === 404) return 'unknown';
   if (response?.status !== 200) return 'tryLater';
-  const { status, since, reason } = JSON.parse(response.body as string) as {
+  const { status, since, reason, expires } = JSON.parse(response.body as string) as {
     readonly status: 'good' | 'revoked';
     readonly since: string;
     readonly reason?: number;
+    readonly expires: string;
   };
   const sinceMs = parseTime(since)!;
-  return { sinceMs, status: status === 'good' ? status : { atMs: sinceMs, reason: reason! } };
+  const certStatus = status === 'good' ? status : { atMs: sinceMs, reason: reason! };
+  return { status: certStatus, sinceMs, expiresMs: parseTime(expires)! };
 }
 
 type IssuerHashes = { readonly [name in CertIdHash]: string };

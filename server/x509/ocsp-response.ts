@@ -28,10 +28,11 @@ export type CertStatus =
   /** `reason`: a value of REVOCATION_REASONS. */
   | { readonly atMs: number; readonly reason: number };
 
-/** A certificate's status, and the time from which it applies. */
+/** A certificate's status, the time from which it applies, and when the certificate expires. */
 export interface Standing {
   readonly status: CertStatus;
   readonly sinceMs: number;
+  readonly expiresMs: number;
 }
 
 export interface SingleResponse {
