@@ -3,7 +3,7 @@
 // the file and the fix. Never here: what a key means, writing a file (server/cli/init.ts).
 
 import { FileError, readTextFile } from '../files/operator-file.ts';
-import type { ConfigError } from './error.ts';
+import type { ConfigError, Fault } from './error.ts';
 import { readConfig } from './read.ts';
 import type { WantedSecrets } from './secret-source.ts';
 import type { Config } from './setting/config.ts';
@@ -22,6 +22,8 @@ ${TRIAL_PORTS}validation_networks = ["127.0.0.0/8", "::1"]
 export interface LoadedConfig {
   readonly ok: true;
   readonly config: Config;
+  /** Warnings about keys that have no effect. */
+  readonly ignored: readonly Fault[];
   /** Undefined for the built-in defaults. */
   readonly file: string | undefined;
   /** The source text. It may contain secrets. */

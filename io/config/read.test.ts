@@ -45,17 +45,10 @@ test('an unknown key that belongs elsewhere is sent there', () => {
   assert.match(complaints('is_default = true\n')[0] ?? '', /move it to \[\[ca\]\]$/);
 });
 
-test('a key of the namesake says why it is not needed', () => {
-  assert.match(
-    complaints('[[ca]]\nhash_alg = "sha256"\n')[0] ?? '',
-    /the hash algorithm is determined by key_type/,
-  );
-});
-
 test('an unknown key that resembles nothing lists what is known', () => {
   assert.match(
     complaints('[log]\nzzzzzz = 1\n')[0] ?? '',
-    /remove it; valid keys here: level, format$/,
+    /→ use one of the keys that are valid here: level, format$/,
   );
 });
 

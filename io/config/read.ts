@@ -10,6 +10,7 @@ import { type ConfigError, type Fault, quote } from './error.ts';
 import { MAX_DEPTH, type Path } from './locate.ts';
 import { Places } from './places.ts';
 import { violations } from './relations.ts';
+import { rustFaults } from './rust-settings.ts';
 import { describeSource, parseSource, readSecret, type WantedSecrets } from './secret-source.ts';
 import { isSecret } from './secrets.ts';
 import type { Config, ExternalSecret } from './setting/config.ts';
@@ -30,7 +31,8 @@ import type { Violation } from './violation.ts';
 const SHOWN_TO_FIX = 200;
 
 export type ConfigResult =
-  | { readonly ok: true; readonly config: Config }
+  /** `ignored`: warnings about keys that have no effect. */
+  | { readonly ok: true; readonly config: Config; readonly ignored: readonly Fault[] }
   | { readonly ok: false; readonly errors: readonly ConfigError[] };
 
 export function readConfig(
@@ -50,11 +52,15 @@ export function readConfig(
   const fields = reader.section(SCHEMA, parsed.table, [], '');
   const { externalSecrets, unread } = reader;
   const config = completeConfig({ ...fields, externalSecrets } as unknown as Draft);
-  const unusable = [...reader.faults.map(({ path }) => path), ...unread];
+  const rust = rustFaults(parsed.table, config);
+  // To the reader, these were unknown keys.
+  const explained = new Set([...rust.errors, ...rust.warnings].map(({ path }) => path.join('\n')));
+  const invalid = reader.faults.filter(({ path }) => !explained.has(path.join('\n')));
+  const unusable = [...invalid.map(({ path }) => path), ...unread];
   const wrong = violations(config).filter((each) => !touches(each, unusable));
-  const faults = [...reader.faults, ...wrong.map((each) => places.faultOf(each))];
+  const faults = [...invalid, ...rust.errors, ...wrong.map((each) => places.faultOf(each))];
   return faults.length === 0
-    ? { ok: true, config }
+    ? { ok: true, config, ignored: rust.warnings }
     : { ok: false, errors: places.errorsOf(faults) };
 }
 

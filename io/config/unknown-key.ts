@@ -1,21 +1,10 @@
-// Explains an unknown key in akamu.toml: the key that was probably meant, the section where it
-// belongs, or why it is not needed. Invariant: there is always a suggested action.
+// Explains an unknown key in akamu.toml: the key that was probably meant, or the section where it
+// belongs. Invariant: it never suggests removing the key, which may be meant to restrict access.
 
 import { nearest } from '../../core/lib/suggest.ts';
 import { quote } from './error.ts';
 import { SCHEMA } from './setting/schema.ts';
 import { isSection, type SettingTable } from './setting/setting.ts';
-
-/** Keys from the other project named Akamu, and why they are not needed here. */
-const ELSEWHERE: Readonly<Record<string, string>> = {
-  hash_alg: 'remove it: the hash algorithm is determined by key_type',
-  log_path: 'remove it: the issuance log is kept in the database',
-  crdt_db_url: 'remove it: replicated records are kept in [database]',
-  validate_dnssec: 'remove it: point dns_resolver_addr at a resolver that validates DNSSEC',
-  server_name: 'remove it: the server certificate uses the hostname in base_url',
-  account_scope: 'remove it: accounts are shared by all CAs on the server',
-  refresh_interval_secs: 'remove it: profiles are read from this file only',
-};
 
 const MAX_LISTED = 8;
 
@@ -28,13 +17,15 @@ export function describeUnknownKey(
   const message = `unknown ${label === '' ? 'key or section' : 'key'} ${quote(key)}${where}`;
   const close = nearest(key, Object.keys(siblings));
   const homes = sectionsWith(key, SCHEMA, '').filter((home) => home !== label);
-  if (Object.hasOwn(ELSEWHERE, key)) return { message, fix: ELSEWHERE[key] ?? '' };
   if (homes.length > 0) {
     const homeNames = homes.slice(0, MAX_LISTED).map((home) => home || 'the top of the file');
     return { message, fix: `move it to ${homeNames.join(' or ')}` };
   }
   if (close !== undefined) return { message, fix: `did you mean ${quote(close)}?` };
-  return { message, fix: `remove it; valid keys here: ${list(Object.keys(siblings))}` };
+  return {
+    message,
+    fix: `use one of the keys that are valid here: ${list(Object.keys(siblings))}`,
+  };
 }
 
 /** The labels of all sections that have `key`. */

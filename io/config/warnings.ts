@@ -34,14 +34,11 @@ const WARNINGS: readonly ((config: Config) => readonly Violation[])[] = [
 export function warningsOf(loaded: LoadedConfig): readonly ConfigError[] {
   const emptied = withoutSettings(loaded);
   if (emptied !== undefined) return [emptied];
-  const { config, file, text } = loaded;
+  const { config, file, text, ignored } = loaded;
   const places = new Places(text, file ?? 'the built-in defaults');
   const found = WARNINGS.flatMap((warning) => warning(config));
-  return places.errorsOf(
-    found
-      .filter(({ paths }) => paths.some((path) => places.has(path)))
-      .map((each) => places.faultOf(each)),
-  );
+  const written = found.filter(({ paths }) => paths.some((path) => places.has(path)));
+  return places.errorsOf([...ignored, ...written.map((each) => places.faultOf(each))]);
 }
 
 function wayToServer(config: Config): readonly Violation[] {
