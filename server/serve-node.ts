@@ -24,10 +24,11 @@ import { type Channel, channelsOf } from './jobs/channels.ts';
 import { attestationPolicy, attestationRoots } from './node/attestation.ts';
 import { AuditFile } from './node/audit-file.ts';
 import { AuditLog } from './node/audit-log.ts';
-import { type CaFiles, openAuthorities, rememberAuthorities } from './node/authorities.ts';
+import { type CaSource, openAuthorities, rememberAuthorities } from './node/authorities.ts';
 import { tellOfEnds } from './node/ca-watch.ts';
 import { advertisedUrl, sharedFingerprints } from './node/cluster-options.ts';
 import { Engine } from './node/engine.ts';
+import { localCopies, shareReplacements } from './node/first-keys.ts';
 import type { ClusterOptions } from './node/join.ts';
 import { LiveConfig, type Reloaded } from './node/live-config.ts';
 import { LogUpkeep } from './node/log-upkeep.ts';
@@ -63,8 +64,8 @@ export class ServerNode {
   readonly audit: AuditLog;
   readonly authorities: Map<string, OpenedCa>;
   readonly secret: NodeSecret;
-  /** The CA files as they were at startup. */
-  readonly caFiles: CaFiles;
+  /** What the CAs were opened with at startup. */
+  readonly caSource: CaSource;
   readonly metrics: Metrics = createMetrics();
   readonly validator: Validator;
   readonly issuanceLog: LogUpkeep;
@@ -86,13 +87,13 @@ export class ServerNode {
     return new ServerNode(options, { ...cas, secret });
   }
 
-  private constructor(options: NodeOptions, { authorities, files, secret }: OpenedCas) {
+  private constructor(options: NodeOptions, { authorities, source, secret }: OpenedCas) {
     const { config, readConfig, store, log } = options;
     this.config = config;
     this.store = store;
     this.log = log;
     this.authorities = authorities;
-    this.caFiles = files;
+    this.caSource = source;
     this.secret = secret;
     this.#outbound = new OutboundTls({
       ...{ config, authorities, log, issuing: () => this.issuer() },
@@ -137,6 +138,16 @@ export class ServerNode {
     await this.engine.start();
     await rememberAuthorities(this.store, this.authorities);
     await this.secret.remember(this.store, this.log);
+    const ids = this.config.ca.map(({ id }) => id);
+    const meta = localCopies(ids, this.authorities, this.secret.current);
+    await this.store.commit({ records: [], forget: [], meta });
+    await this.shareReplacements();
+  }
+
+  /** Tells the cluster of CA files that were replaced on this node. */
+  async shareReplacements(): Promise<void> {
+    const view = this.engine.operator();
+    if (view !== 'stopped') await shareReplacements(this.authorities, view, this.log);
   }
 
   /** The issuer that currently signs for a CA: a successor, once the CA has been re-keyed. */

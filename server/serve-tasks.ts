@@ -36,12 +36,19 @@ export class BackgroundTasks {
 
   /** Starts the tasks that need a running node. */
   async start(): Promise<void> {
-    const { issuanceLog, engine, store, live, authorities, caFiles, log, metrics } = this.#node;
+    const { issuanceLog, engine, store, live, authorities, caSource, log, metrics } = this.#node;
     const changed = (): void => this.#node.configure();
     await issuanceLog.begin(engine, store, changed);
     const config = () => live.current;
-    const watch = { config, authorities, files: engine.caFiles, log, metrics, changed };
-    this.#stopWatchers.push(watchAuthorities(watch, caFiles));
+    const watch = {
+      ...{ config, authorities, files: engine.caFiles, log, metrics },
+      secret: () => this.#node.secret.current,
+      changed: (): void => {
+        changed();
+        void this.#node.shareReplacements();
+      },
+    };
+    this.#stopWatchers.push(watchAuthorities(watch, caSource));
     if (this.#sqlitePath === undefined) return;
     this.#stopWatchers.push(watchDisk(this.#sqlitePath, metrics, log));
   }

@@ -56,7 +56,7 @@ export interface OrderApplication {
  */
 export interface OwnApplication {
   readonly for: 'server' | 'operator';
-  readonly ca: Pick<CaPolicy, 'id' | 'validUntilMs'>;
+  readonly ca: Pick<CaPolicy, 'id' | 'validUntilMs' | 'isRevoked'>;
   readonly identifiers: readonly Identifier[];
 }
 
@@ -66,7 +66,7 @@ export function gate(
   nowMs: number,
 ): Denial | undefined {
   if (application.for === 'order') return orderDenial(application, nowMs);
-  return expiry(application.ca, nowMs) ?? ownDenial(application);
+  return caDenial(application.ca, nowMs) ?? ownDenial(application);
 }
 
 /**
@@ -116,7 +116,7 @@ function orderDenial(application: OrderApplication, nowMs: number): Denial | und
     profile === undefined ? undefined : profileDenial(policy, profile, account.record, identifiers);
   if (unfit !== undefined) return { problem: 'invalidProfile', detail: unfit };
   const badKey = keyFault(application);
-  return badKey === undefined ? expiry(ca, nowMs) : { problem: 'badCSR', detail: badKey };
+  return badKey === undefined ? caDenial(ca, nowMs) : { problem: 'badCSR', detail: badKey };
 }
 
 /** A server certificate names hosts, and an operator's certificate names nothing. */
@@ -179,7 +179,17 @@ function keyFault({ policy, profile, terms, key }: OrderApplication): string | u
   return isOurs ? "the CSR must not use one of the CA's keys; generate a new key" : undefined;
 }
 
-function expiry({ id, validUntilMs }: OwnApplication['ca'], nowMs: number): Denial | undefined {
+/** Why this CA can sign nothing at all. New orders call this too, so that clients fail early. */
+export function caDenial(
+  { id, validUntilMs, isRevoked }: OwnApplication['ca'],
+  nowMs: number,
+): Denial | undefined {
+  if (isRevoked) {
+    const detail =
+      `the certificate of CA "${id}" was revoked; create a new order once the CA's operator ` +
+      'has replaced it';
+    return { problem: 'serverInternal', detail };
+  }
   if (nowMs < validUntilMs) return undefined;
   const detail = `the certificate of CA "${id}" has expired; ask the CA's operator to renew it`;
   return { problem: 'serverInternal', detail };

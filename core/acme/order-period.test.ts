@@ -148,7 +148,7 @@ test('RFC 8555 §7.4: the CA issues for its own time only, and says so before an
   refused(
     client.order(NAMES),
     'serverInternal',
-    /CA certificate has expired; ask the CA's operator/,
+    /certificate of CA "default" has expired; ask the CA's operator/,
     503,
   );
 });

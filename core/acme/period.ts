@@ -7,6 +7,7 @@ import type { JsonObject } from '../lib/json.ts';
 import { formatTime, graceOf, lasting } from '../lib/time.ts';
 import { optionalTime } from '../web/member.ts';
 import { type Problem, problem } from '../web/problem.ts';
+import { caDenial } from './gate.ts';
 
 /** Unix milliseconds. */
 export interface Period {
@@ -18,10 +19,8 @@ export interface Period {
 /** Parses the requested period. Throws malformed if this CA cannot honor it exactly. */
 export function readPeriod(ca: CaPolicy, payload: JsonObject, nowMs: number): Period {
   const { validFromMs, validUntilMs, validityMs } = ca;
-  if (validUntilMs <= nowMs) {
-    const detail = "the CA certificate has expired; ask the CA's operator to renew it";
-    throw problem('serverInternal', detail, { status: 503 });
-  }
+  const denial = caDenial(ca, nowMs);
+  if (denial !== undefined) throw problem(denial.problem, denial.detail, { status: 503 });
   const graceMs = graceOf(validityMs);
   const notBeforeMs = wholeSecond(optionalTime(payload, 'notBefore'));
   const notAfterMs = wholeSecond(optionalTime(payload, 'notAfter'));

@@ -28,7 +28,7 @@ export function renewalInformation({ tx, policy, ids }: Call): Outcome {
   if (certificate === undefined) {
     throw problem('malformed', 'certificate not found', { status: 404 });
   }
-  const { startMs, endMs } = suggestedWindow(certificate, tx.now.wallMs);
+  const { startMs, endMs } = suggestedWindow(policy, certificate, tx.now.wallMs);
   const { renewalRetryAfterSecs } = policy;
   const explanationUrl = recallOf(certificate)?.explanationUrl ?? policy.renewalExplanationUrl;
   return answer(200, {
@@ -79,12 +79,16 @@ function looksPerLifetime(certificate: Draft): number {
   return Math.ceil((notAfterMs - notBeforeMs) / SECOND_MS / 90);
 }
 
-/** Opens at two thirds of the lifetime, or in the past if revoked or recalled (§4.2). */
+/** Opens at two thirds of the lifetime; in the past if recalled, or it or its CA is revoked (§4.2). */
 function suggestedWindow(
+  policy: Policy,
   certificate: Draft,
   nowMs: number,
 ): { readonly startMs: number; readonly endMs: number } {
-  if (storedStatus(certificate, 'status') === 'revoked' || recallOf(certificate) !== undefined) {
+  const isRevoked =
+    storedStatus(certificate, 'status') === 'revoked' ||
+    caById(policy, certificateSpec(certificate).ca)?.isRevoked;
+  if (isRevoked || recallOf(certificate) !== undefined) {
     return { startMs: nowMs - DAY_MS, endMs: nowMs - DAY_MS / 2 };
   }
   const { notBeforeMs, notAfterMs } = certificateSpec(certificate);

@@ -2,12 +2,18 @@
 // own. Earlier keys remain, to finish their orders and to sign their CRLs.
 // Invariant: the choice depends only on the successors and the time, so all nodes agree on it.
 
-interface Successor {
+interface Key {
+  readonly expiresMs?: number;
+  /** Set if its parent has revoked it. */
+  readonly revocation?: object | undefined;
+}
+
+interface Successor extends Key {
   /** When it takes over new orders. */
   readonly sinceMs: number;
 }
 
-interface Rekeyed {
+interface Rekeyed extends Key {
   /** The successors, oldest first. */
   readonly heirs: readonly Successor[];
 }
@@ -22,9 +28,14 @@ export function activationMs(addedMs: number): number {
   return addedMs + PROPAGATION_MS;
 }
 
-/** The CA for new orders: the latest active successor, or else the original. */
+/**
+ * The CA for new orders: the latest active successor, or else the original. If that one can no
+ * longer issue, the newest key takes over without delay.
+ */
 export function issuingOf<Ca extends Rekeyed>(ca: Ca, nowMs: number): Generation<Ca> {
-  return ca.heirs.findLast(({ sinceMs }) => sinceMs <= nowMs) ?? ca;
+  const active: Generation<Ca> = ca.heirs.findLast(({ sinceMs }) => sinceMs <= nowMs) ?? ca;
+  const { revocation, expiresMs = Number.POSITIVE_INFINITY } = active;
+  return revocation === undefined && nowMs < expiresMs ? active : (ca.heirs.at(-1) ?? ca);
 }
 
 /** A CA and all its successors in the order of `Policy.cas`, where the issuing one comes first. */

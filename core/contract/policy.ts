@@ -27,6 +27,8 @@ export interface CaPolicy {
   /** The validity period of its certificate, Unix ms. */
   readonly validFromMs: number;
   readonly validUntilMs: number;
+  /** Its parent has revoked it. It issues nothing, but still publishes its CRL. */
+  readonly isRevoked?: boolean;
   readonly crlNextUpdateMs: number;
   /** Its issuer domain names in CAA records (RFC 8659 §4.2). If empty, CAA is not checked. */
   readonly caaIdentities: readonly string[];

@@ -66,3 +66,8 @@ function defaultConnections(url: string): number {
   const kind = parseDatabaseUrl(url)?.kind;
   return kind === 'postgres' || kind === 'mariadb' ? SERVER_DATABASE_CONNECTIONS : 1;
 }
+
+/** The CAs in the order of the config file, except that the default one comes first. */
+export function defaultFirst(cas: Config['ca']): Config['ca'][number][] {
+  return [...cas].sort((a, b) => Number(b.isDefault) - Number(a.isDefault));
+}

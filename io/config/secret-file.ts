@@ -3,6 +3,7 @@
 
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { defaultFirst } from './derived.ts';
 import type { Config } from './setting/config.ts';
 
 export const SECRET_FILE_NAME = 'cluster-secret.pem';
@@ -10,7 +11,6 @@ export const SECRET_FILE_NAME = 'cluster-secret.pem';
 /** The configured path; or else the file next to any CA's key, and next to the default CA's if new. */
 export function clusterSecretFile({ server, ca }: Pick<Config, 'server' | 'ca'>): string {
   if (server.clusterSecretFile !== undefined) return server.clusterSecretFile;
-  const ordered = [...ca].sort((a, b) => Number(b.isDefault) - Number(a.isDefault));
-  const files = ordered.map(({ keyFile }) => join(dirname(keyFile), SECRET_FILE_NAME));
+  const files = defaultFirst(ca).map(({ keyFile }) => join(dirname(keyFile), SECRET_FILE_NAME));
   return files.find((file) => existsSync(file)) ?? files[0]!;
 }

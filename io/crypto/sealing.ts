@@ -39,6 +39,15 @@ export function unseal(
   }
 }
 
+/** Like `unseal`, with the first of several keys that fits. */
+export function unsealAny(
+  keys: readonly Uint8Array[],
+  context: string,
+  sealed: Uint8Array,
+): Uint8Array | undefined {
+  return keys.map((key) => unseal(key, context, sealed)).find((content) => content !== undefined);
+}
+
 function nonceOf(key: Uint8Array, context: string, content: Uint8Array): Buffer {
   const hmac = createHmac('sha256', subkey(key, 'nonce'));
   const text = Buffer.from(context, 'utf8');

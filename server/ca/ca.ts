@@ -7,7 +7,7 @@ import { constraintAgainst } from '../../core/contract/name-constraints.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { toPem } from '../../io/files/pem.ts';
 import type { Certificate } from '../x509/certificate.ts';
-import { buildCrlAsync, type CrlContent } from '../x509/crl.ts';
+import { buildCrlAsync, type CrlContent, type RevokedEntry } from '../x509/crl.ts';
 import type { RevocationList } from '../x509/crl-reader.ts';
 import type { Issuer } from '../x509/issuer.ts';
 import { type CaKeyType, deriveSecret } from '../x509/keys.ts';
@@ -19,7 +19,7 @@ import { openCaFiles } from './files.ts';
 import { issueLeaf, issueLeafAsync } from './issue.ts';
 import { LEAF_PURPOSES, type LeafPolicy } from './leaf-policy.ts';
 import { keyIdsOf } from './lineage.ts';
-import type { CaDoor, CaFiles } from './maker.ts';
+import type { CaDoor, CaFiles, Replacement } from './maker.ts';
 
 export interface CertificateAuthority {
   readonly id: string;
@@ -44,6 +44,8 @@ export interface CertificateAuthority {
   /** The issuing certificate's notBefore, and the expiry of the top of its chain. */
   readonly startsMs: number;
   readonly rootExpiresMs: number;
+  /** The parent's CRL entry, if this key was revoked. */
+  readonly revocation: RevokedEntry | undefined;
   /** The name and purpose constraints of its chain. */
   readonly limits: ChainLimits;
   /** Reasons why clients may reject certificates issued at this time. */
@@ -65,13 +67,16 @@ export interface HeirCa extends CertificateAuthority {
 export interface OpenedCa extends CertificateAuthority {
   /** Oldest first. */
   readonly heirs: readonly HeirCa[];
+  /** Set if the CA's files no longer hold its first key. */
+  readonly replacement?: Replacement;
 }
 
 /** Opens a CA, creating its keys and certificates on first start. Throws CaError. */
 export function openCa(config: CaConfig, door: CaDoor): OpenedCa {
-  const { files, heirs } = openCaFiles(config, door);
+  const { files, heirs, replacement } = openCaFiles(config, door);
   return {
     ...authorityOf(config, files),
+    ...(replacement && { replacement }),
     heirs: heirs.map(({ tag, sinceMs, files: own }) => {
       const id = `${config.id}.${tag}`;
       const addresses = config.heirAddresses?.(id);
@@ -104,6 +109,7 @@ export function authorityOf(config: CaConfig, files: CaFiles): CertificateAuthor
     expiresMs: issuer.certificate.notAfterMs,
     startsMs: issuer.certificate.notBeforeMs,
     rootExpiresMs: top.notAfterMs,
+    revocation: files.revocation,
     limits,
     doubts: files.doubts ?? (() => []),
     issue: async (request) => {

@@ -19,8 +19,9 @@ import { type CaConfig, CaError, type CaPaths, caPaths } from './config.ts';
 import { pendingPath, readIfPresent, settle } from './durable-files.ts';
 import { requireSame } from './lineage.ts';
 import { type CaDoor, type CaFiles, createCa } from './maker.ts';
+import { withHistory } from './replaced-key.ts';
 import { rootListIn } from './root-list.ts';
-import { type Succession, succession } from './succession.ts';
+import type { Succession } from './succession.ts';
 
 const LOCK_WAIT_MS = 10_000;
 const LOCK_POLL_MS = 25;
@@ -39,11 +40,11 @@ function openOrCreate(config: CaConfig, paths: CaPaths, door: CaDoor): Successio
   for (let waitedMs = 0; waitedMs <= waitMs; waitedMs += LOCK_POLL_MS) {
     const files = loadIfPresent(paths) ?? createCa(config, paths, door);
     if (files !== undefined) {
-      const whole = succession(files, door.later ?? []);
-      const { issuer, above } = (whole.heirs.at(-1) ?? whole).files;
-      checkIssuing(issuer.certificate, paths.cert, door.nowMs, above);
       const chain = [files.issuer.certificate, ...files.above];
       requireSame(door.lineage, config.id, paths, chain);
+      const whole = withHistory(files, paths, door, door.nowMs);
+      const { issuer, above } = (whole.heirs.at(-1) ?? whole).files;
+      checkIssuing(issuer.certificate, paths.cert, door.nowMs, above);
       return whole;
     }
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOCK_POLL_MS);

@@ -5,7 +5,9 @@
 import { errorCode } from '../../core/lib/errors.ts';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
 import { toPem } from '../../io/files/pem.ts';
+import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import { type Certificate, signCertificate } from '../x509/certificate.ts';
+import type { RevokedEntry } from '../x509/crl.ts';
 import { parseCrl, type RevocationList } from '../x509/crl-reader.ts';
 import { type Issuer, makeIssuer } from '../x509/issuer.ts';
 import { type CaKey, generateCaKey, type RandomBytes } from '../x509/keys.ts';
@@ -33,7 +35,7 @@ import {
 import { CRL_LABEL, signRootList } from './root-list.ts';
 
 /** Injected dependencies, such as time and randomness. */
-export interface CaDoor {
+export interface CaDoor extends CaHistory {
   /** Unix milliseconds. */
   readonly nowMs: number;
   readonly random: RandomBytes;
@@ -41,8 +43,26 @@ export interface CaDoor {
   readonly lockWaitMs?: number;
   /** If set, opening any other CA fails. */
   readonly lineage?: Lineage;
+}
+
+/** What a CA is opened with, besides its files. */
+export interface CaHistory {
   /** Certificates and CRLs signed for this CA since its files were created. */
   readonly later?: readonly LaterFile[];
+  /** The intermediate that the CA started with (replaced-key.ts). */
+  readonly first?: KeyCopy | undefined;
+  /** Opens the sealed keys. */
+  readonly secret?: ClusterSecret | undefined;
+}
+
+/** An intermediate certificate, and its sealed key unless that is in a token. */
+export type KeyCopy = Pick<LaterFile, 'pem' | 'key'>;
+
+/** What the other nodes need to know once a CA's files have been replaced. */
+export interface Replacement {
+  readonly first: KeyCopy;
+  /** Undefined if they have the new certificate already. */
+  readonly next: KeyCopy | undefined;
 }
 
 /** A certificate signed after the CA's files were created, as `CaFile` stores it. */
@@ -58,6 +78,8 @@ export interface CaFiles {
   readonly above: readonly Certificate[];
   /** The CRL of the topmost certificate. */
   readonly rootList?: RevocationList | undefined;
+  /** The CRL entry that revokes this key (revoked-key.ts). */
+  readonly revocation?: RevokedEntry;
   /** Reasons why clients may reject issued certificates. */
   readonly doubts?: Chain['doubts'];
   /** Describes what was just created. */

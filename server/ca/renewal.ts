@@ -6,6 +6,7 @@
 import { toHex } from '../../core/lib/bytes.ts';
 import { CLOCK_GRACE_MS } from '../../core/lib/time.ts';
 import { toPem } from '../../io/files/pem.ts';
+import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import { type Certificate, signCertificate } from '../x509/certificate.ts';
 import type { RevokedEntry } from '../x509/crl.ts';
 import { type Issuer, makeIssuer } from '../x509/issuer.ts';
@@ -13,17 +14,22 @@ import { type CaKey, generateCaKey } from '../x509/keys.ts';
 import { encodeName, MAX_NAME_PART } from '../x509/name.ts';
 import { isSelfIssued } from './chain.ts';
 import { belongsTogether, certificatesIn, readKeyFile } from './checks.ts';
+import { firstSecret } from './cluster-secret-file.ts';
 import { type CaConfig, CaError, caPaths } from './config.ts';
 import { loadIfPresent } from './files.ts';
 import { type CaDoor, type LaterFile, lifetimeMs, rootAddresses } from './maker.ts';
 import { planIntermediate, planRoot, positiveSerial, wholeSecond } from './profile.ts';
+import { requireUnrevoked } from './revoked-key.ts';
 import { CRL_LABEL, signRootList } from './root-list.ts';
-import { type Succession, sealKey, succession } from './succession.ts';
+import { sealKey } from './sealed-key.ts';
+import { type Succession, succession } from './succession.ts';
 
 /** The current CA, and its parent, whose key is available. */
 export interface Ceremony {
   readonly whole: Succession;
   readonly root: Issuer;
+  /** Seals a new key for the cluster. */
+  readonly secret: ClusterSecret;
 }
 
 /** Opens an existing CA, even an expired one, with its parent's key. Throws CaError. */
@@ -31,6 +37,7 @@ export function beginCeremony(
   config: CaConfig,
   rootKeyFile: string,
   later: readonly LaterFile[],
+  clusterSecret?: ClusterSecret,
 ): Ceremony {
   const paths = caPaths(config);
   const files = loadIfPresent(paths);
@@ -39,7 +46,8 @@ export function beginCeremony(
       `no CA found in ${paths.key} and ${paths.cert}; start the server once to create it`,
     );
   }
-  const whole = succession(files, later);
+  const secret = clusterSecret ?? firstSecret(files.issuer.key);
+  const whole = succession(files, later, { secret });
   const [above] = files.above;
   if (above === undefined) {
     const fix =
@@ -48,7 +56,7 @@ export function beginCeremony(
       `${paths.cert}: the intermediate CA's issuer certificate was not found; ${fix}`,
     );
   }
-  return { whole, root: makeIssuer(rootKeyOf(rootKeyFile, above), above.der) };
+  return { whole, secret, root: makeIssuer(rootKeyOf(rootKeyFile, above), above.der) };
 }
 
 /**
@@ -56,15 +64,16 @@ export function beginCeremony(
  * certificate. The old root works until it expires. `pem` is undefined if no renewal is needed.
  */
 export function renewRoot(
-  { whole, root }: Ceremony,
+  ceremony: Ceremony,
   config: CaConfig,
   door: CaDoor,
 ): { readonly ceremony: Ceremony; readonly pem?: string } {
+  const { whole, root } = ceremony;
   const { subject, notBeforeMs, notAfterMs } = root.certificate;
   const nextMs = wholeSecond(door.nowMs) + lifetimeMs(config);
-  if (notAfterMs >= nextMs) return { ceremony: { whole, root } };
+  if (notAfterMs >= nextMs) return { ceremony };
   if (!isSelfIssued(root.certificate)) {
-    if (notAfterMs > door.nowMs) return { ceremony: { whole, root } };
+    if (notAfterMs > door.nowMs) return { ceremony };
     throw new CaError("the intermediate CA's issuer certificate has expired; renew that first");
   }
   const plan = planRoot({
@@ -77,12 +86,15 @@ export function renewRoot(
   const der = signCertificate(plan, root.key);
   const next = makeIssuer(root.key, der);
   const files = { ...whole.files, above: [...whole.files.above.slice(0, -1), next.certificate] };
-  return { ceremony: { whole: { ...whole, files }, root: next }, pem: toPem('CERTIFICATE', der) };
+  return {
+    ceremony: { ...ceremony, whole: { ...whole, files }, root: next },
+    pem: toPem('CERTIFICATE', der),
+  };
 }
 
 /** The next issuing certificate in PEM, plus the new key, if any, sealed for the cluster. */
 export function signIssuer(
-  { whole, root }: Ceremony,
+  { whole, root, secret }: Ceremony,
   config: CaConfig,
   door: CaDoor,
   hasNewKey: boolean,
@@ -90,6 +102,7 @@ export function signIssuer(
   const { issuer } = whole.files;
   const newKey = hasNewKey ? generateCaKey(config.keyType, door.random) : undefined;
   const key = newKey ?? issuer.key;
+  requireUnrevoked(whole, key.publicKey.spki);
   // Pending orders may have an earlier notBefore, which a renewed certificate must cover.
   const startMs = hasNewKey ? door.nowMs - CLOCK_GRACE_MS : issuer.certificate.notBeforeMs;
   const parts = {
@@ -102,7 +115,7 @@ export function signIssuer(
   const plan = planIntermediate(parts, root, rootAddresses(config));
   return {
     pem: toPem('CERTIFICATE', signCertificate(plan, root.key)),
-    ...(newKey && { key: sealKey(issuer.key, newKey) }),
+    ...(newKey && { key: sealKey(secret, newKey) }),
     notAfterMs: plan.notAfterMs,
   };
 }

@@ -1,23 +1,24 @@
 // The state of a CA after renewals: its files plus everything signed for it later. A new
 // certificate for the same key, including the root's, replaces the old one. A new key creates a
 // successor ("heir"): a separate CA with its own CRLs under the same root. The first key is kept,
-// because cluster secrets derive from it and it signs the CRLs for older certificates.
+// because it signs the CRLs for older certificates.
 // Invariant: anything not signed by the parent certificate is ignored.
 
-import { hash } from 'node:crypto';
 import { activationMs } from '../../core/ca/rollover.ts';
-import { fromBase64Url, toBase64Url, toHex, toUtf8 } from '../../core/lib/bytes.ts';
-import { seal, unseal } from '../../io/crypto/sealing.ts';
+import { equalBytes, toHex } from '../../core/lib/bytes.ts';
+import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import type { Certificate } from '../x509/certificate.ts';
 import { type Issuer, makeIssuer } from '../x509/issuer.ts';
-import { type CaKey, deriveSecret, readCaKey } from '../x509/keys.ts';
 import { attempt } from '../x509/refusal.ts';
 import type { Signer } from '../x509/signer.ts';
 import { isSelfIssued, isSignedBy } from './chain.ts';
 import { chainDoubts, type Doubt } from './chain-doubts.ts';
 import { belongsTogether, certificatesIn } from './checks.ts';
-import type { CaFiles, LaterFile } from './maker.ts';
+import { firstSecret } from './cluster-secret-file.ts';
+import type { CaFiles, LaterFile, Replacement } from './maker.ts';
+import { withRevocations } from './revoked-key.ts';
 import { isNextList, rootListIn } from './root-list.ts';
+import { unsealKey } from './sealed-key.ts';
 
 export interface Heir {
   /** Distinguishes the successors of one CA. */
@@ -31,16 +32,30 @@ export interface Succession {
   readonly files: CaFiles;
   /** Oldest first. */
   readonly heirs: readonly Heir[];
+  readonly replacement?: Replacement;
 }
 
-const SECRET = 'issuing keys';
+/** Where the keys of successors come from. */
+export interface SuccessorKeys {
+  readonly secret?: ClusterSecret | undefined;
+  /** The key in `key_file`, if that is no longer the first one. */
+  readonly own?: Signer;
+}
 
 /** The files of a CA with everything that was signed for it since. */
-export function succession(files: CaFiles, later: readonly LaterFile[]): Succession {
+export function succession(
+  files: CaFiles,
+  later: readonly LaterFile[],
+  keys: SuccessorKeys = {},
+): Succession {
+  return withRevocations(applyAll(files, later, keys), files, later);
+}
+
+function applyAll(files: CaFiles, later: readonly LaterFile[], keys: SuccessorKeys): Succession {
   const sorted = [...later].sort((a, b) => a.atMs - b.atMs || (a.pem < b.pem ? -1 : 1));
   const { files: last, heirs } = sorted.reduce(
     (before: Succession, each) => {
-      const reading = attempt('it', () => succeed(before, each));
+      const reading = attempt('it', () => succeed(before, each, keys));
       return reading.ok ? reading.value : before;
     },
     { files, heirs: [] },
@@ -54,14 +69,8 @@ export function succession(files: CaFiles, later: readonly LaterFile[]): Success
   return { files: { ...last, doubts }, heirs: withRoot };
 }
 
-/** Encrypts a successor's key for a replicated record; every node can decrypt it. */
-export function sealKey(first: Signer, key: CaKey): string {
-  const secret = deriveSecret(first, SECRET);
-  return toBase64Url(seal(secret, contextOf(key.publicKey.spkiHash), toUtf8(key.toPem())));
-}
-
 /** Throws Refusal or DerError if the file is malformed, since any node can add one. */
-function succeed(before: Succession, later: LaterFile): Succession {
+function succeed(before: Succession, later: LaterFile, keys: SuccessorKeys): Succession {
   const { files, heirs } = before;
   const top = files.above.at(-1);
   if (top === undefined) return before;
@@ -79,8 +88,14 @@ function succeed(before: Succession, later: LaterFile): Succession {
   if (!isSignedBy(certificate, files.above[0]!)) return before;
   const renewed = renewal(files.issuer, certificate);
   if (renewed !== undefined) return { files: { ...files, issuer: renewed }, heirs };
-  const key =
-    later.key === undefined ? undefined : openedKey(files.issuer.key, certificate, later.key);
+  const renewedHeirs = heirs.map((heir) => {
+    const issuer = renewal(heir.files.issuer, certificate);
+    return issuer && { ...heir, files: { ...heir.files, issuer } };
+  });
+  if (renewedHeirs.some((heir) => heir !== undefined)) {
+    return { files, heirs: heirs.map((heir, at) => renewedHeirs[at] ?? heir) };
+  }
+  const key = keyFor(certificate, later, files.issuer.key, keys);
   if (key === undefined) return before;
   const issuer = makeIssuer(key, certificate.der);
   const tag = toHex(issuer.keyId).slice(0, 8);
@@ -95,14 +110,15 @@ function renewal(issuer: Issuer, certificate: Certificate): Issuer | undefined {
   return certificate.notAfterMs > issuer.certificate.notAfterMs ? next : issuer;
 }
 
-function openedKey(first: Signer, { spki }: Certificate, sealed: string): CaKey | undefined {
-  const bytes = fromBase64Url(sealed);
-  const context = contextOf(hash('sha256', spki, 'base64url'));
-  const pem = bytes && unseal(deriveSecret(first, SECRET), context, bytes);
-  const key = pem && readCaKey(Buffer.from(pem).toString('utf8'));
-  return key?.ok ? key.value : undefined;
-}
-
-function contextOf(spkiHash: string): string {
-  return `ca-file/${spkiHash}`;
+function keyFor(
+  certificate: Certificate,
+  { key: sealed }: LaterFile,
+  first: Signer,
+  { secret, own }: SuccessorKeys,
+): Signer | undefined {
+  if (own !== undefined && equalBytes(own.publicKey.spki, certificate.spki)) return own;
+  if (sealed === undefined) return undefined;
+  // Earlier releases sealed under the CA's own first key, even if it was not the default CA.
+  const key = secret && unsealKey(secret, certificate, sealed);
+  return key ?? unsealKey(firstSecret(first), certificate, sealed);
 }

@@ -27,6 +27,7 @@ import { AdminFailure, askAdmin } from './admin-client.ts';
 import { reasonOf, serialOf } from './ca-commands.ts';
 import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { SERIAL_DIGITS } from './found.ts';
+import { hostSecret } from './host-key.ts';
 import { read, show, withConfig } from './server-command.ts';
 
 interface Renewed {
@@ -156,7 +157,7 @@ function withCa(
     try {
       const rootKeyFile = textOption(values, 'root-key') ?? ca.rootKeyFile;
       const plain = plainConfig(config, ca);
-      const ceremony = beginCeremony(plain, rootKeyFile, later ?? []);
+      const ceremony = beginCeremony(plain, rootKeyFile, later ?? [], hostSecret(config));
       const issuers = issuerSerials(plain, later ?? []);
       await run({ config, ca, ceremony, isDown: later === undefined, issuers });
     } catch (error) {

@@ -28,6 +28,7 @@ function caText(ca: CaDetails, nowMs: number): string {
   const head = facts([
     ['CA', `${ca.id}${ca.isDefault && ca.id !== 'default' ? ' (default)' : ''}`],
     ['name', ca.name],
+    ['state', ca.isRevoked ? 'revoked; run: akamu ca renew --new-key' : null],
     ['directory', ca.directoryUrl],
     ['profiles', ca.profiles.join(', ')],
     ['CRL', endpointText(ca.crl)],

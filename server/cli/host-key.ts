@@ -20,6 +20,11 @@ export function proofFor(
   return secret && hostProof(secret.key('host'), said, Date.now());
 }
 
+/** Throws an OperatorError if the secret is there but cannot be read. */
+export function hostSecret(config: Config): ClusterSecret | undefined {
+  return savedSecret(config) ?? derivedSecret(config);
+}
+
 function savedSecret(config: Config): ClusterSecret | undefined {
   return readSecretFile(clusterSecretFile(config))?.secret;
 }

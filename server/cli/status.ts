@@ -25,7 +25,7 @@ export interface ServerStatus {
   /** Both are null if the server shows no CA to the caller. */
   readonly version: string | null;
   readonly directoryUrl: string | null;
-  readonly cas: readonly Pick<CaDetails, 'id' | 'name' | 'isDefault' | 'expiresMs'>[];
+  readonly cas: readonly Pick<CaDetails, 'id' | 'name' | 'isDefault' | 'expiresMs' | 'isRevoked'>[];
   readonly certificates: CertificateCounts | null;
   readonly cluster: ClusterHealth | null;
 }
@@ -82,14 +82,18 @@ async function fetchStatus(server: AskedServer): Promise<ServerStatus> {
   const items = list === null ? [] : read<CaList>(list, 'items').items;
   const certificates = await fetchCounts(server).catch(withheld);
   const cluster = await fetchCluster(server).catch(withheld);
-  const isExpired = items.some(({ expiresMs }) => expiresMs <= Date.now());
+  const cannotIssue = items.some(
+    ({ expiresMs, isRevoked }) => isRevoked || expiresMs <= Date.now(),
+  );
   return {
-    healthy: ready && !isExpired && cluster?.healthy !== false,
+    healthy: ready && !cannotIssue && cluster?.healthy !== false,
     ready,
     reason: ready ? null : reason.replaceAll('\n', '; '),
     version: items[0]?.version ?? null,
     directoryUrl: items[0]?.directoryUrl ?? null,
-    cas: items.map(({ id, name, isDefault, expiresMs }) => ({ id, name, isDefault, expiresMs })),
+    cas: items.map(({ id, name, isDefault, expiresMs, isRevoked }) => {
+      return { id, name, isDefault, expiresMs, isRevoked };
+    }),
     certificates,
     cluster,
   };
@@ -131,7 +135,8 @@ export function statusText(status: ServerStatus, nowMs: number): string {
     ['node', ready ? 'ready' : `not ready: ${reason}`],
     ['version', version && `akamu ${version}`],
     ['directory', directoryUrl],
-    ...cas.map(({ id, expiresMs }) => {
+    ...cas.map(({ id, expiresMs, isRevoked }) => {
+      if (isRevoked) return ['CA', `${id}, revoked; run: akamu ca renew --new-key`] as const;
       return ['CA', `${id}, valid until ${expiryText(expiresMs, nowMs)}`] as const;
     }),
     ['certificates', counts && `${counts.valid} valid`],

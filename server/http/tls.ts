@@ -13,7 +13,12 @@ import { fromPem, toPem } from '../../io/files/pem.ts';
 import type { Log, LogFields } from '../../io/log.ts';
 import { accountOf, OperatorError } from '../../io/operator-error.ts';
 import type { CertificateAuthority } from '../ca/ca.ts';
-import { issueToServer, type OwnCertificate, type TlsIdentity } from '../node/own-certificate.ts';
+import {
+  issueToServer,
+  type OwnCertificate,
+  placeholderIdentity,
+  type TlsIdentity,
+} from '../node/own-certificate.ts';
 
 /**
  * Returns an identity if there is a newer one than last time, and throws if that one is unusable.
@@ -188,7 +193,7 @@ function inOrder({ cert, key }: TlsIdentity): TlsIdentity {
 
 /**
  * Yields certificates from this CA. Issues a new one after two thirds of the lifetime, after the
- * clock was set back, and after a revocation or recall.
+ * clock was set back, after a revocation or recall, and when the CA switches to a new key.
  */
 function fromCa(
   baseUrls: readonly string[],
@@ -197,9 +202,16 @@ function fromCa(
   issued: (own: OwnCertificate) => void,
 ): IdentitySource {
   let [beginsMs, renewAtMs] = [0, 0];
+  let issuer: string | undefined;
   return (nowMs, isWithdrawn = false) => {
-    if (!isWithdrawn && beginsMs <= nowMs && nowMs < renewAtMs) return undefined;
     const authority = issuing();
+    const isCurrent = issuer === authority.id && beginsMs <= nowMs && nowMs < renewAtMs;
+    if (isCurrent && !isWithdrawn) return undefined;
+    if (authority.revocation !== undefined) {
+      const isStarting = issuer === undefined;
+      issuer ??= authority.id;
+      return isStarting ? placeholderIdentity(nowMs) : undefined;
+    }
     const identity = usable(
       issueToServer(baseUrls, authority, validityDays, nowMs, issued),
       `a server certificate signed by ${authority.keyType}`,
@@ -208,6 +220,7 @@ function fromCa(
     const { validFrom, validTo } = new X509Certificate(identity.cert);
     const endsMs = Date.parse(validTo);
     beginsMs = Date.parse(validFrom);
+    issuer = authority.id;
     // If it expires with the CA, renewing would not extend it.
     renewAtMs = endsMs < authority.expiresMs ? beginsMs + ((endsMs - beginsMs) * 2) / 3 : endsMs;
     return identity;

@@ -97,6 +97,15 @@ export function endingCas(authorities: Authorities, nowMs: number): readonly Ale
   });
 }
 
+export function revokedCas(authorities: Authorities, nowMs: number): readonly Alert[] {
+  return [...authorities.values()].map((ca) => ({
+    id: `ca/${ca.id}/revoked`,
+    title: `The intermediate certificate of CA "${ca.id}" was revoked`,
+    lines: ['No certificates are issued.', 'To fix: run akamu ca renew --new-key'],
+    reading: { kind: 'fault', isPresent: issuingOf(ca, nowMs).revocation !== undefined },
+  }));
+}
+
 /** `upMs` stands in for the downtime of a member that this process has never reached. */
 export async function memberAlerts(node: OperatorSide, upMs: number): Promise<readonly Alert[]> {
   const answer = node.cluster && (await node.command({ kind: 'status' }));

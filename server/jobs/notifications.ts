@@ -19,6 +19,7 @@ import {
   fullDisk,
   memberAlerts,
   pausedLog,
+  revokedCas,
   stalledLog,
 } from './alerts.ts';
 import type { Channel } from './channels.ts';
@@ -81,7 +82,8 @@ class NotificationService {
 
   async tellForAll(node: OperatorSide): Promise<void> {
     const nowMs = this.#nowMs();
-    const cas = endingCas(this.#options.authorities, nowMs);
+    const { authorities } = this.#options;
+    const cas = [...endingCas(authorities, nowMs), ...revokedCas(authorities, nowMs)];
     const members = await memberAlerts(node, nowMs - this.#sinceMs);
     const alerts = [...cas, ...members, ...(await this.#log(node, nowMs))];
     await this.#deliver(node, alerts, true);

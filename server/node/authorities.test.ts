@@ -11,6 +11,7 @@ import { type Config, readConfig } from '../../io/config/index.ts';
 import { createLog, type Log } from '../../io/log.ts';
 import type { Store } from '../../io/store/store.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../../io/store/testing/test-database.ts';
+import { firstSecret } from '../ca/cluster-secret-file.ts';
 import { CaError } from '../ca/config.ts';
 import {
   openAuthorities,
@@ -96,14 +97,15 @@ function tests(test: Define, scene: (run: (scene: Scene) => Promise<void>) => Pr
     scene(async ({ directory, config, lines, log, open }) => {
       const authorities = new Map(await open());
       const before = authorities.get('default');
+      const source = { files: [], secret: firstSecret(before!.issuer.key) };
       const files = join(directory, 'default');
       rmSync(files, { recursive: true });
-      reopenAuthorities(config, authorities, [], log);
+      reopenAuthorities(config, authorities, source, log);
       assert.match(lines.at(-1)!, /^ERROR ca: cannot reload the CA .* are missing/);
       assert.not(existsSync(files));
       await open(['other']);
       renameSync(join(directory, 'other'), files);
-      reopenAuthorities(config, authorities, [], log);
+      reopenAuthorities(config, authorities, source, log);
       assert.match(lines.at(-1)!, /^ERROR ca: cannot reload the CA .* is not the CA that/);
       assert.is(authorities.get('default'), before);
     }));

@@ -8,16 +8,23 @@ import { type CaFile, caFileIn } from '../../core/ca/files.ts';
 import { constraintAgainst } from '../../core/contract/name-constraints.ts';
 import { toHex } from '../../core/lib/bytes.ts';
 import { certificateSpec } from '../../core/object/records.ts';
+import { defaultFirst } from '../../io/config/derived.ts';
 import type { CaConfig, Config } from '../../io/config/index.ts';
+import { clusterSecretFile } from '../../io/config/secret-file.ts';
 import { fromPem } from '../../io/files/pem.ts';
+import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import type { Log } from '../../io/log.ts';
 import type { Store } from '../../io/store/store.ts';
 import { type CertificateAuthority, type OpenedCa, openCa } from '../ca/ca.ts';
+import { firstSecret, readSecretFile } from '../ca/cluster-secret-file.ts';
 import { CaError, type CaConfig as PlainCaConfig } from '../ca/config.ts';
 import type { Lineage } from '../ca/lineage.ts';
+import type { CaHistory, KeyCopy } from '../ca/maker.ts';
+import { copyOf } from '../ca/replaced-key.ts';
 import { implausible } from '../host/build-date.ts';
 import { MAX_NAME_PART } from '../x509/name.ts';
 import { caAddresses, heirAddresses } from './ca-addresses.ts';
+import { localCopy, sharedCopy } from './first-keys.ts';
 import { hostOf } from './own-certificate.ts';
 import type { Authorities } from './policy.ts';
 import { databaseName } from './store.ts';
@@ -29,19 +36,28 @@ const PAGE = 500;
 
 export type CaFiles = readonly CaFile[];
 
+/** What the CAs are opened with, besides their own files. */
+export interface CaSource {
+  readonly files: CaFiles;
+  readonly secret: ClusterSecret;
+}
+
 /** Rejects with a CaError that names the fix. */
 export async function openAuthorities(
   config: Config,
   store: Store,
   log: Log,
-): Promise<{ readonly authorities: Map<string, OpenedCa>; readonly files: CaFiles }> {
+): Promise<{ readonly authorities: Map<string, OpenedCa>; readonly source: CaSource }> {
   const facts = await store.meta();
   const files = await readCaFiles(store);
   const authorities = new Map<string, OpenedCa>();
-  for (const ca of config.ca) {
+  let secret = readSecretFile(clusterSecretFile(config))?.secret;
+  for (const ca of defaultFirst(config.ca)) {
     const keyIds = keyIdsIn(facts.get(FACT + ca.id)) ?? (await forgottenKeyIds(ca, store));
     const lineage = keyIds && { database: databaseName(config.database), keyIds };
-    const authority = openOne(config, ca, files, lineage, log);
+    const history = historyOf(ca, files, secret, localCopy(ca.id, facts));
+    const authority = openOne(config, ca, history, lineage, log);
+    secret ??= firstSecret(authority.issuer.key);
     warnOfLimits(
       authority,
       ca.isDefault && isCertifiedHere(config) ? config.baseUrl : undefined,
@@ -50,7 +66,7 @@ export async function openAuthorities(
     authorities.set(ca.id, authority);
   }
   warnOfNames(authorities, log);
-  return { authorities, files };
+  return { authorities, source: { files, secret: secret! } };
 }
 
 /** All certificates and root CRLs added to any CA since it was created. */
@@ -62,15 +78,16 @@ export async function readCaFiles(store: Pick<Store, 'select'>): Promise<CaFiles
 export function reopenAuthorities(
   config: Config,
   authorities: Map<string, OpenedCa>,
-  files: CaFiles,
+  { files, secret }: CaSource,
   log: Log,
 ): void {
   const database = databaseName(config.database);
   for (const ca of config.ca) {
     try {
       // Require the same keys: the files may have been deleted or replaced by now.
-      const { keyIds } = authorities.get(ca.id)!;
-      const opened = open(config, ca, files, { database, keyIds });
+      const { keyIds, issuer } = authorities.get(ca.id)!;
+      const history = historyOf(ca, files, secret, copyOf(issuer, secret));
+      const opened = open(config, ca, history, { database, keyIds });
       authorities.set(ca.id, opened);
       const { expiresMs, heirs } = opened;
       const expires = new Date((heirs.at(-1) ?? { expiresMs }).expiresMs).toISOString();
@@ -90,6 +107,16 @@ export async function rememberAuthorities(store: Store, authorities: Authorities
     if (fact !== facts.get(FACT + id)) meta.set(FACT + id, fact);
   }
   if (meta.size > 0) await store.commit({ records: [], forget: [], meta });
+}
+
+function historyOf(
+  { id }: CaConfig,
+  files: CaFiles,
+  secret: ClusterSecret | undefined,
+  ownCopy: KeyCopy | undefined,
+): CaHistory {
+  const later = files.filter((file) => file.ca === id);
+  return { later, first: sharedCopy(id, files) ?? ownCopy, secret };
 }
 
 function keyIdsIn(fact: string | undefined): ReadonlySet<string> | undefined {
@@ -117,12 +144,12 @@ async function forgottenKeyIds(
 function openOne(
   config: Config,
   ca: CaConfig,
-  files: CaFiles,
+  history: CaHistory,
   lineage: Lineage | undefined,
   log: Log,
 ): OpenedCa {
   refuseByClock(ca, Date.now());
-  const authority = open(config, ca, files, lineage);
+  const authority = open(config, ca, history, lineage);
   const { id, keyType, expiresMs, made, rootPem } = authority;
   if (made !== undefined) {
     const root_sha256 = rootPem && fingerprint(rootPem);
@@ -154,11 +181,11 @@ export function refuseByClock({ id, keyFile, certFile }: CaConfig, nowMs: number
   throw new CaError(`cannot create CA "${id}": ${reason}; set the clock, then start again`);
 }
 
-function open(config: Config, ca: CaConfig, files: CaFiles, lineage?: Lineage): OpenedCa {
+function open(config: Config, ca: CaConfig, history: CaHistory, lineage?: Lineage): OpenedCa {
   return openCa(plainConfig(config, ca), {
     nowMs: Date.now(),
     random: (length) => new Uint8Array(randomBytes(length)),
-    later: files.filter((file) => file.ca === ca.id),
+    ...history,
     ...(lineage && { lineage }),
   });
 }

@@ -5,10 +5,11 @@
 import { issuingOf } from '../../core/ca/rollover.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import type { Config } from '../../io/config/index.ts';
+import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import type { Log } from '../../io/log.ts';
 import type { Metrics } from '../../io/metrics.ts';
 import type { CertificateAuthority, OpenedCa } from '../ca/ca.ts';
-import { type CaFiles, reopenAuthorities } from './authorities.ts';
+import { type CaFiles, type CaSource, reopenAuthorities } from './authorities.ts';
 import type { Authorities } from './policy.ts';
 
 export interface Watched {
@@ -16,6 +17,7 @@ export interface Watched {
   readonly authorities: Map<string, OpenedCa>;
   /** The files added to the CAs since creation; undefined while the database is unavailable. */
   readonly files: () => Promise<CaFiles | undefined>;
+  readonly secret: () => ClusterSecret;
   /** Recomputes and applies the policy. */
   readonly changed: () => void;
   readonly log: Log;
@@ -26,7 +28,7 @@ const CHECK_MS = 5_000;
 const MONTHS_MS = 180 * DAY_MS;
 
 /** Starts watching. Returns a function that stops it. */
-export function watchAuthorities(watched: Watched, first: CaFiles): () => void {
+export function watchAuthorities(watched: Watched, first: CaSource): () => void {
   let known = first;
   let told = dayOf(Date.now());
   let issuing = issuingIds(watched.authorities, Date.now());
@@ -34,15 +36,18 @@ export function watchAuthorities(watched: Watched, first: CaFiles): () => void {
   const timer = setInterval(() => {
     watched
       .files()
-      .then((files = known) => {
-        const isNew = files.length !== known.length;
-        known = files;
-        if (isNew) reopenAuthorities(watched.config(), watched.authorities, files, watched.log);
+      .then((files = known.files) => {
+        const secret = watched.secret();
+        // A key may arrive before the secret that opens it.
+        const isRotated = secret.fingerprint !== known.secret.fingerprint && files.length > 0;
+        const isNew = files.length !== known.files.length || isRotated;
+        known = { files, secret };
+        if (isNew) reopenAuthorities(watched.config(), watched.authorities, known, watched.log);
         const now = issuingIds(watched.authorities, Date.now());
         if (isNew || now !== issuing) watched.changed();
         issuing = now;
         measure(watched);
-        if (dayOf(Date.now()) !== told) tellOfEnds(watched, Date.now());
+        if (isNew || dayOf(Date.now()) !== told) tellOfEnds(watched, Date.now());
         told = dayOf(Date.now());
       })
       .catch((error: unknown) => {
@@ -53,7 +58,7 @@ export function watchAuthorities(watched: Watched, first: CaFiles): () => void {
   return () => clearInterval(timer);
 }
 
-/** Warns about every CA that has expired or expires soon. */
+/** Warns about every CA that is revoked, has expired or expires soon. */
 export function tellOfEnds(
   { config, authorities, log }: Pick<Watched, 'config' | 'authorities' | 'log'>,
   nowMs: number,
@@ -64,7 +69,13 @@ export function tellOfEnds(
     const leftMs = expiresMs - nowMs;
     const days_left = Math.floor(leftMs / DAY_MS);
     const fix = 'akamu ca renew';
-    if (leftMs <= 0) {
+    if (authority.revocation !== undefined) {
+      log.error('ca', 'the CA certificate was revoked; cannot issue certificates', {
+        id,
+        serial: authority.revocation.serial,
+        fix: `${fix} --new-key`,
+      });
+    } else if (leftMs <= 0) {
       log.error('ca', 'the CA certificate has expired; cannot issue certificates', { id, fix });
     } else if (days_left < validityDays) {
       const what =

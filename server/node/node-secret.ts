@@ -4,6 +4,7 @@
 // or a later rotation of that.
 
 import { renameSync } from 'node:fs';
+import { defaultFirst } from '../../io/config/derived.ts';
 import type { Config } from '../../io/config/index.ts';
 import { clusterSecretFile } from '../../io/config/secret-file.ts';
 import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
@@ -87,9 +88,7 @@ export async function openSecret(
   const file = clusterSecretFile(config);
   const saved = readSecretFile(file);
   const fingerprint = (await store.meta()).get(FINGERPRINT);
-  const cas = [...config.ca]
-    .sort((a, b) => Number(b.isDefault) - Number(a.isDefault))
-    .map(({ id }) => authorities.get(id)!);
+  const cas = defaultFirst(config.ca).map(({ id }) => authorities.get(id)!);
   const caKeyIds = cas.flatMap(({ keyIds }) => [...keyIds]);
   if (saved !== undefined) {
     const isOfThisCa = saved.caKeyIds.some((id) => caKeyIds.includes(id));

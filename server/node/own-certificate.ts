@@ -15,8 +15,12 @@ import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
 import { toPem } from '../../io/files/pem.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { CertificateAuthority } from '../ca/ca.ts';
+import { positiveSerial, wholeSecond } from '../ca/profile.ts';
+import { signCertificate } from '../x509/certificate.ts';
+import { basicConstraintsLeaf } from '../x509/extensions.ts';
 import { generateCaKey } from '../x509/keys.ts';
 import { makeCsr } from '../x509/make-csr.ts';
+import { encodeName } from '../x509/name.ts';
 
 const LIFETIME_MS = 30 * DAY_MS;
 
@@ -55,14 +59,30 @@ export function issueToServer(
   return { cert: leaf + authority.chainPem, key: key.toPem() };
 }
 
+/**
+ * A self-signed certificate, which clients will reject. It lets a server start whose CA was revoked,
+ * so that it can publish CRLs and be given a new key.
+ */
+export function placeholderIdentity(nowMs: number): TlsIdentity {
+  const key = generateCaKey('ec:P-256', randomBytes);
+  const name = encodeName({ commonName: 'Akamu (the intermediate CA was revoked)' });
+  const plan = {
+    ...{ serial: positiveSerial(randomBytes(16)), issuer: name, subject: name },
+    ...{ notBeforeMs: wholeSecond(nowMs), notAfterMs: wholeSecond(nowMs + LIFETIME_MS) },
+    ...{ spki: key.publicKey.spki, extensions: [basicConstraintsLeaf()] },
+  };
+  return { cert: toPem('CERTIFICATE', signCertificate(plan, key)), key: key.toPem() };
+}
+
 /** Throws unless the issuance gate allows one of the CA's own certificates. */
 export function requireApproval(
   holder: OwnApplication['for'],
-  { id, expiresMs }: CertificateAuthority,
+  { id, expiresMs, revocation }: CertificateAuthority,
   identifiers: readonly Identifier[],
   nowMs: number,
 ): void {
-  const denial = gate({ for: holder, ca: { id, validUntilMs: expiresMs }, identifiers }, nowMs);
+  const ca = { id, validUntilMs: expiresMs, isRevoked: revocation !== undefined };
+  const denial = gate({ for: holder, ca, identifiers }, nowMs);
   if (denial === undefined) return;
   throw new OperatorError(`cannot issue the ${holder}'s own certificate: ${denial.detail}`);
 }

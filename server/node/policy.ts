@@ -9,6 +9,7 @@ import { MTC_PROFILE, type Profile } from '../../core/contract/profile.ts';
 import { CHALLENGE_TYPES } from '../../core/contract/validation.ts';
 import { toBase64, toBase64Url } from '../../core/lib/bytes.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
+import { defaultFirst } from '../../io/config/derived.ts';
 import type { CaConfig, Config } from '../../io/config/index.ts';
 import type { CertificateAuthority, OpenedCa } from '../ca/ca.ts';
 import { OID } from '../x509/oids.ts';
@@ -93,8 +94,7 @@ function caPolicies(
   authorities: Authorities,
   nowMs: number,
 ): [CaPolicy, ...CaPolicy[]] {
-  const ordered = [...config.ca].sort((a, b) => Number(b.isDefault) - Number(a.isDefault));
-  const all = ordered.flatMap((ca) => {
+  const all = defaultFirst(config.ca).flatMap((ca) => {
     const first = authorities.get(ca.id)!;
     return issuingFirst(first, nowMs).map((authority) => caPolicy(ca, first, authority));
   });
@@ -148,6 +148,7 @@ function caPolicy(config: CaConfig, first: OpenedCa, authority: CertificateAutho
     validityMs: config.validityDays * DAY_MS,
     validFromMs: authority.startsMs,
     validUntilMs: authority.expiresMs,
+    ...(authority.revocation && { isRevoked: true }),
     crlNextUpdateMs: config.crlNextUpdateSecs * 1000,
     caaIdentities: config.caaIdentities,
     nameConstraints: authority.limits.names,

@@ -49,6 +49,8 @@ export interface CaDetails {
   readonly validityDays: number;
   /** The earliest expiry in the chain. */
   readonly expiresMs: number;
+  /** The certificate that signs was revoked, so the CA issues nothing. */
+  readonly isRevoked: boolean;
   /** The certificate that signs comes first, the root last. */
   readonly chain: readonly ChainCertificate[];
   readonly crl: Endpoint;
@@ -99,6 +101,7 @@ function describe(source: CaSource, opened: OpenedCa, nowMs: number): CaDetails 
     profiles: profilesFor(source, id, nowMs),
     validityDays: settings.validityDays,
     expiresMs: Math.min(issuing.expiresMs, ...chain.map(({ notAfterMs }) => notAfterMs)),
+    isRevoked: issuing.revocation !== undefined,
     chain,
     crl: crlOf(config, settings, issuing.id),
     ocsp: endpoint(own?.ocspUrl, caUrl(baseUrl, 'ocsp', id)),

@@ -50,6 +50,7 @@ export const CA: Schema = object<CaDetails>('Ca', 'A certificate authority.', {
   profiles: texts('Profiles that select this CA.'),
   validityDays: integer('Lifetime of certificates ordered without a profile.'),
   expiresMs: time('Earliest expiry in the chain'),
+  isRevoked: flag('Whether the intermediate was revoked, so that the CA issues nothing.'),
   chain: list(CHAIN_CERTIFICATE, 'The chain, from the signing certificate to the root.'),
   crl: ENDPOINT,
   ocsp: ENDPOINT,
