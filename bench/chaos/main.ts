@@ -161,14 +161,14 @@ async function examineAll(after: string, everything: boolean): Promise<void> {
   }
   try {
     settleMs.push(await cluster.settled(SETTLE_LIMIT_MS));
-    ledger.tolerance = 'none';
+    ledger.isPartitioned = false;
     const touched = [...ledger.touched];
     for (const examiner of examiners) {
       for (const url of touched) ledger.touched.add(url);
       await examiner.examine({ everything, spent: gate.lastAccepted });
     }
   } catch (error) {
-    ledger.tolerance = 'none';
+    ledger.isPartitioned = false;
     ledger.violations.push((error as Error).message);
   }
   for (const sight of ledger.excused.slice(shownExcused).slice(0, MAX_SHOWN))
@@ -204,7 +204,7 @@ function report(): void {
   say(`faults          ${faults.length === 0 ? 'none' : faults.join(', ')}`);
   say(`acknowledged    ${ledger.certificates.size} certificates, ${revoked.length} revocations`);
   say(
-    `checks          ${ledger.checks}; ${ledger.excused.length} stale sights during faults excused`,
+    `checks          ${ledger.checks}; ${ledger.excused.length} stale reads or failed flows excused in partitions`,
   );
   say(`signed twice    ${ledger.signedTwice}: two nodes did, and one signature stays`);
   say(`made again      ${JSON.stringify(gate.troubles)}`);

@@ -6,7 +6,7 @@ import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Gate } from '../crash/gate.ts';
-import type { Ledger, Tolerance } from '../crash/ledger.ts';
+import type { Ledger } from '../crash/ledger.ts';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
 import type { Prng } from '../rig/prng.ts';
 import { type TestCluster, untilReady } from './cluster.ts';
@@ -15,18 +15,18 @@ import type { DatabaseKind } from './databases.ts';
 interface Fault {
   readonly name: string;
   readonly weight: number;
-  /** What clients may notice during the fault; by default, even failed flows. */
-  readonly tolerance?: Tolerance;
+  /** Running nodes may be unable to reach each other. No other fault excuses anything. */
+  readonly partitions?: true;
   readonly strike: (nemesis: Nemesis) => Promise<string>;
 }
 
 const FAULTS: readonly Fault[] = [
-  { name: 'restart', weight: 25, tolerance: 'none', strike: (nemesis) => nemesis.restart() },
-  { name: 'kill', weight: 30, tolerance: 'lost progress', strike: (nemesis) => nemesis.kill([]) },
+  { name: 'restart', weight: 25, strike: (nemesis) => nemesis.restart() },
+  { name: 'kill', weight: 30, strike: (nemesis) => nemesis.kill([]) },
   { name: 'kill all', weight: 5, strike: (nemesis) => nemesis.killAll() },
-  { name: 'standstill', weight: 15, strike: (nemesis) => nemesis.reportStall() },
-  { name: 'one-way cut', weight: 15, strike: (nemesis) => nemesis.cutOneWay() },
-  { name: 'isolation', weight: 15, strike: (nemesis) => nemesis.isolate() },
+  { name: 'standstill', weight: 15, partitions: true, strike: (nemesis) => nemesis.reportStall() },
+  { name: 'one-way cut', weight: 15, partitions: true, strike: (nemesis) => nemesis.cutOneWay() },
+  { name: 'isolation', weight: 15, partitions: true, strike: (nemesis) => nemesis.isolate() },
   { name: 'wrong clock', weight: 10, strike: (nemesis) => nemesis.wrongClock() },
   { name: 'old backup', weight: 10, strike: (nemesis) => nemesis.oldBackup() },
 ];
@@ -66,11 +66,11 @@ export class Nemesis {
   }
 
   /** Injects and heals one of these faults, and returns a description of it. */
-  async strike(ledger: Pick<Ledger, 'tolerance'>, names: readonly string[]): Promise<string> {
+  async strike(ledger: Pick<Ledger, 'isPartitioned'>, names: readonly string[]): Promise<string> {
     const faults = FAULTS.filter(({ name }) => names.includes(name));
     let at = this.#prng.between(0, faults.reduce((sum, { weight }) => sum + weight, 0) - 1);
     const fault = faults.find(({ weight }) => (at -= weight) < 0)!;
-    ledger.tolerance = fault.tolerance ?? 'failed flows';
+    ledger.isPartitioned = fault.partitions ?? false;
     this.struck.set(fault.name, (this.struck.get(fault.name) ?? 0) + 1);
     return `${fault.name} ${await fault.strike(this)}`;
   }

@@ -66,7 +66,7 @@ export class CrashClient {
         this.#flows++;
       } catch (error) {
         if (error instanceof Ended) return;
-        this.#world.ledger.gaveUp(`client ${this.#name}: ${(error as Error).message}`);
+        this.#world.ledger.fail(`client ${this.#name}: ${(error as Error).message}`);
         // Whatever this account was in the middle of, the next one starts afresh.
         this.#account = undefined;
         if (!(error instanceof Broken)) throw error;

@@ -116,13 +116,13 @@ test('an authorization its client gave up may be deactivated', () => {
   assert.equal(ledger.violations, []);
 });
 
-test('a kill excuses lost progress, but not an order that is ready after it was valid', () => {
+test('only a partition excuses a status that goes backwards', () => {
   const ledger = new Ledger();
-  ledger.tolerance = 'lost progress';
-  for (const status of ['processing', 'ready', 'valid', 'ready'])
-    ledger.see('order', ORDER, account, order(status));
-  assert.equal(ledger.excused, [`${ORDER} went from processing to ready`]);
-  assert.equal(ledger.violations, [`${ORDER} went from valid to ready`]);
+  for (const status of ['processing', 'ready']) ledger.see('order', ORDER, account, order(status));
+  ledger.isPartitioned = true;
+  for (const status of ['valid', 'ready']) ledger.see('order', ORDER, account, order(status));
+  assert.equal(ledger.violations, [`${ORDER} went from processing to ready`]);
+  assert.equal(ledger.excused, [`${ORDER} went from valid to ready`]);
 });
 
 test.run();

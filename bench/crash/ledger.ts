@@ -66,13 +66,6 @@ export interface Certificate {
   revocation: 'none' | 'asked' | 'acknowledged';
 }
 
-/**
- * What clients may notice during a fault. Each level includes the ones before it. `lost progress`:
- * an earlier status of an authorization, a challenge or an order that was not valid yet, because
- * those answers do not wait for a peer.
- */
-export type Tolerance = 'none' | 'lost progress' | 'failed flows';
-
 export class Ledger {
   readonly accounts = new Map<string, Account>();
   readonly resources = new Map<string, Resource>();
@@ -82,10 +75,10 @@ export class Ledger {
   readonly touched = new Set<string>();
   readonly #orderOfCertificate = new Map<string, string>();
   /**
-   * While parts of a cluster cannot speak with each other a client may be shown what is behind, or
-   * nothing; what counts then is only what it was told. Such sights are noted and excused.
+   * The nodes cannot all talk to each other. Each side of a partition keeps serving, so a client may
+   * see an older state or fail. Such observations are excused, and only what it was told counts.
    */
-  tolerance: Tolerance = 'none';
+  isPartitioned = false;
   readonly excused: string[] = [];
   #checks = 0;
   readonly #isCluster: boolean;
@@ -107,20 +100,14 @@ export class Ledger {
   }
 
   /** One comparison; what it found to be wrong is kept. */
-  check(isRight: boolean, what: () => string, isProgress = false): void {
+  check(isRight: boolean, what: () => string): void {
     this.#checks++;
-    if (isRight) return;
-    const isExcused = isProgress ? this.#isExcusing : this.tolerance === 'failed flows';
-    (isExcused ? this.excused : this.violations).push(what());
+    if (!isRight) this.fail(what());
   }
 
-  /** A client failed to complete its flow. */
-  gaveUp(why: string): void {
-    (this.tolerance === 'failed flows' ? this.excused : this.violations).push(why);
-  }
-
-  get #isExcusing(): boolean {
-    return this.tolerance !== 'none';
+  /** Records a failed comparison, or a flow that a client could not complete. */
+  fail(why: string): void {
+    (this.isPartitioned ? this.excused : this.violations).push(why);
   }
 
   /** An acknowledged sight of an order or an authorization. */
@@ -128,7 +115,7 @@ export class Ledger {
     const body = JSON.parse(text) as Body;
     const known = this.resources.get(url);
     const resource = known ?? this.#meet(kind, url, account, body);
-    if (!this.#advance(kind, resource.status, body.status, url) && this.#isExcusing)
+    if (!this.#advance(kind, resource.status, body.status, url) && this.isPartitioned)
       return resource;
     resource.status = body.status;
     const isFailed = body.status === 'invalid' || body.status === 'deactivated';
@@ -147,7 +134,7 @@ export class Ledger {
     this.#compareFixed(resource, `${type} token`, token);
     const known = resource.challenges.get(type) ?? status;
     const isForward = this.#advance('challenge', known, status, url);
-    resource.challenges.set(type, isForward || !this.#isExcusing ? status : known);
+    resource.challenges.set(type, isForward || !this.isPartitioned ? status : known);
     this.touched.add(resource.url);
   }
 
@@ -191,8 +178,7 @@ export class Ledger {
   #advance(ladder: LadderName, from: string, to: string, url: string): boolean {
     const next: Readonly<Record<string, readonly string[]>> = LADDERS[ladder];
     const isForward = to in next && (from === to || (next[from]?.includes(to) ?? false));
-    const wasAcknowledged = ladder === 'order' && from === 'valid';
-    this.check(isForward, () => `${url} went from ${from} to ${to}`, !wasAcknowledged);
+    this.check(isForward, () => `${url} went from ${from} to ${to}`);
     return isForward;
   }
 

@@ -2,6 +2,7 @@
 // (§7.5.2) and their JSON representation.
 // Invariant: an authorization's identifier never starts with `*.`; `wildcard` is set instead.
 
+import { requireFresh } from '../cluster/fresh-reads.ts';
 import type { Transaction } from '../contract/akamu.ts';
 import { isDevice } from '../contract/device.ts';
 import { type Identifier, isWildcard } from '../contract/identifier.ts';
@@ -29,6 +30,7 @@ import {
   challengeStatus,
   nameKey,
   registerMember,
+  storedStatus,
 } from '../object/records.ts';
 import { answer, type Outcome, waitFor } from '../web/answer.ts';
 import { stringMember } from '../web/member.ts';
@@ -188,7 +190,13 @@ export function ownAuthorization(tx: Transaction, account: string, id: string): 
   if (authorizationSpec(authorization).account !== account) {
     throw problem('unauthorized', 'this authorization belongs to another account');
   }
+  requireFresh(tx, authorization);
   return authorization;
+}
+
+/** Holds an answer that shows the outcome of an authorization until a peer has it. */
+export function acknowledgeOutcome(tx: Transaction, authorization: Draft): void {
+  if (storedStatus(authorization, 'status') !== 'pending') tx.acknowledge(authorization);
 }
 
 export function authorizationUrl(policy: Policy, id: string): string {
@@ -224,6 +232,7 @@ function authorizationAnswer(
 ): { readonly body: JsonObject; readonly retryAfterSecs?: number } {
   const made = authorizationSpec(authorization);
   const { type, value } = made.identifier;
+  acknowledgeOutcome(tx, authorization);
   const body = {
     identifier: { type, value },
     status: authorizationStatus(authorization, tx.now.wallMs),

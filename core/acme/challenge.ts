@@ -28,7 +28,12 @@ import { errorObject, problem } from '../web/problem.ts';
 import { accountUrl } from './account-url.ts';
 import { failuresOf, pauseMs, pausesMs, retryAfterSecs } from './attempts.ts';
 import { takeAttestation } from './attestation.ts';
-import { authorizationUrl, challengeBody, ownAuthorization } from './authorization.ts';
+import {
+  acknowledgeOutcome,
+  authorizationUrl,
+  challengeBody,
+  ownAuthorization,
+} from './authorization.ts';
 import { mailRequest } from './mail-reply.ts';
 import { chosenDomain, judged, requireSameDomain, wantedRecord } from './persistent-record.ts';
 import type { Call } from './request.ts';
@@ -46,6 +51,7 @@ export function respondToChallenge(call: Call): Outcome {
   }
   if (signed!.payload !== undefined) start(call, authorization, account, type);
   const current = tx.get('authorization', authorization.id)!;
+  acknowledgeOutcome(tx, current);
   return answer(200, {
     body: challengeBody(policy, current, type),
     location: `${policy.baseUrl}/acme/chall/${authorization.id}/${type}`,

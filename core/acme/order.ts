@@ -2,7 +2,7 @@
 // representation. See finalize.ts for finalization and challenge.ts for validation.
 // Invariant: the stored status never depends on the time or on the order's authorizations.
 
-import { isServedInstead } from '../cluster/forwarding.ts';
+import { requireFresh } from '../cluster/fresh-reads.ts';
 import type { Transaction } from '../contract/akamu.ts';
 import { isDevice } from '../contract/device.ts';
 import { type Identifier, sortIdentifiers } from '../contract/identifier.ts';
@@ -21,7 +21,6 @@ import {
   orderStatus,
   proofsOf,
   registerMember,
-  storedStatus,
 } from '../object/records.ts';
 import { answer, type Outcome, waitFor } from '../web/answer.ts';
 import { optionalString } from '../web/member.ts';
@@ -124,11 +123,7 @@ export function ownOrder(tx: Transaction, account: string, id: string): Draft {
   if (orderSpec(order).account !== account) {
     throw problem('unauthorized', 'this order belongs to another account');
   }
-  // The creator may have acknowledged the certificate after pushing it only to a third node.
-  const hasThird = (tx.node.gossip?.membership.members.size ?? 0) > 1;
-  if (hasThird && isServedInstead(tx) && storedStatus(order, 'status') !== 'valid') {
-    tx.syncBarrier('an order is served in place of its creator');
-  }
+  requireFresh(tx, order);
   return order;
 }
 
@@ -145,6 +140,12 @@ function orderBody(tx: Transaction, policy: Policy, order: Draft): JsonObject {
   const serial = registerMember(order, 'certificate', 'serial') as string | undefined;
   const status = orderStatus(tx, order);
   if (serial !== undefined) tx.acknowledge(order, { kind: 'certificate', id: serial });
+  else if (status !== 'pending') {
+    // `ready` and `invalid` can derive from the authorizations.
+    const keys = authorizations.map((id) => ({ kind: 'authorization', id }));
+    tx.need(keys);
+    tx.acknowledge(order, ...keys);
+  }
   const error = status === 'invalid' ? orderError(tx, order) : undefined;
   return {
     status,

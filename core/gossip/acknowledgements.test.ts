@@ -144,18 +144,6 @@ test('a forwarded request waits on the node that serves it', () => {
   assert.is(copies(cluster, serial, 'revoked'), 2);
 });
 
-test('the third node shows an order as valid after its creator is lost', () => {
-  const { cluster, a, client } = started();
-  const order = client.order(['y.example.com']);
-  client.prove(order.body);
-  cluster.run(2);
-  a.effects.length = 0;
-  client.finalize(order.body);
-  cluster.stop('a');
-  client.rig = cluster.rig(syncs(a)[0] === 'b' ? 'c' : 'b');
-  assert.is(client.post(path(order.header('location')!), undefined).body['status'], 'valid');
-});
-
 test('a request that may be ahead of its sender’s disk confirms nothing', () => {
   const { cluster, a, serial } = started('replicated', ['a', 'b']);
   const request = startRevocation(a, serial, 900);

@@ -8,6 +8,7 @@ import type { Transaction } from '../contract/akamu.ts';
 import type { RecordKey } from '../crdt/record.ts';
 
 const TAG = 4;
+const UNTAGGED = 22;
 const BY_ID = /^\/acme\/(order|authz|chall)\/(([\w-]{4})[\w-]{22})(?:[/?]|$)/;
 const BY_QUERY = /^\/acme\/cert\/([\w-]+)(?:\/full)?\?n=([\w-]{4})$/;
 
@@ -24,6 +25,11 @@ export function tagOf(node: string): string {
 /** A new ID that names this node as the creator. */
 export function newObjectId(tx: Transaction): string {
   return (tx.isSingleNode ? '' : tagOf(tx.node.options.node)) + tx.newId();
+}
+
+/** Whether the ID of an order or authorization has the tag of this node. */
+export function isCreatedBy(id: string, node: string): boolean {
+  return id.length === TAG + UNTAGGED && id.startsWith(tagOf(node));
 }
 
 /** Undefined if the request does not refer to a tagged object. */

@@ -263,6 +263,11 @@ export class Transaction<A extends App = App> implements Store {
     return barrier !== 'partial' && COVERAGES.indexOf(barrier) >= COVERAGES.indexOf(coverage);
   }
 
+  /** Runs the handler again after another barrier. */
+  repeatBarrier(before: string): never {
+    throw new NeedsBarrier(before);
+  }
+
   /** Steps the gossip state machine within this transaction. Returns its `piggyback` body, if any. */
   gossip(input: MemoryInput | StoreInput): Json | undefined {
     let body: Json | undefined;

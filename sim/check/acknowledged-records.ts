@@ -24,10 +24,23 @@ export function acknowledgedByResponse(
     case 'account':
     case 'key-change':
       return keysOf('account', idOf(headerOf(response, 'Location')));
+    case 'new-order':
     case 'order':
-    case 'finalize':
-      if (body['status'] !== 'valid' && body['status'] !== 'canceled') return [];
-      return [...keysOf('order', ids[0]), ...keysOf('certificate', idOf(body['certificate']))];
+    case 'finalize': {
+      if (body['status'] === 'pending') return [];
+      const proofs = body['status'] === 'ready' ? (body['authorizations'] as string[]) : [];
+      return [
+        ...keysOf('order', idOf(headerOf(response, 'Location'))),
+        ...keysOf('certificate', idOf(body['certificate'])),
+        ...proofs.flatMap((url) => keysOf('authorization', idOf(url))),
+      ];
+    }
+    case 'new-authz':
+    case 'authz':
+    case 'challenge':
+      // `expired` is the clock's doing, not a write.
+      if (body['status'] === 'pending' || body['status'] === 'expired') return [];
+      return keysOf('authorization', ids[0] ?? idOf(headerOf(response, 'Location')));
     case 'cert':
     case 'cert-full':
       return keysOf('certificate', ids[0]);

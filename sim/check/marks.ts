@@ -37,8 +37,8 @@ export const MARKS = {
   'shared settings differed': 'the warning must end once every node has been reloaded',
   'a machine was destroyed': 'what it acknowledged must be on another disk',
   'a held answer was pushed to all peers': 'one slow peer must not make an answer time out',
-  'the cluster was asked before an order is served in place of its creator':
-    'only a third node may have its certificate',
+  'the cluster was asked before an object that another node has served is shown':
+    'only a third node may have its latest status',
   'a node joined': 'it has to learn everything before it serves',
   'a node was removed for good': 'the others go on without it',
   'a rebuilt node replaced its former self': 'the old ID must not stay a member',

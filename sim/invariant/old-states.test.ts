@@ -35,6 +35,20 @@ test('an order that one node shows as valid and another one as ready is seen', (
   assert.match(history.findings[0]!.explanation.at(-1) ?? '', /n1 shows order\/o as ready/);
 });
 
+test('a status must not go backwards after one machine fails, but may after two', () => {
+  for (const [failed, findings] of [
+    [[0], 1],
+    [[0, 2], 0],
+  ] as const) {
+    const history = started();
+    history.exchangeOf(0, asks(), order('valid'));
+    for (const node of failed)
+      history.see({ kind: 'stop', atUs: LATER_US, node, reason: 'killed', lost: [] });
+    history.exchangeOf(1, asks(), order('ready'));
+    assert.is(history.findings.length, findings);
+  }
+});
+
 test('an order that was shown and is not there is seen', () => {
   const history = started();
   history.exchangeOf(0, asks(), order('pending'));

@@ -1,8 +1,9 @@
 // Checks that a healthy cluster looks like one server: whichever nodes a client uses, it never sees
-// an older state than before, and no good nonce is rejected.
+// an older state than before, and no good nonce is rejected. The first of these also holds if one
+// machine crashes or is destroyed, as long as a peer has confirmed every held answer.
 // Detects: orders and authorizations that regress or vanish between nodes; badNonce on first use.
-// Misses: accounts, which any node may change. Skips runs with faults, legacy peers or membership
-// changes, and the first gossip rounds.
+// Misses: accounts, which any node may change. Skips runs with other faults, legacy peers or
+// membership changes, and the first gossip rounds.
 
 import { factsOf, headerOf, problemOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
@@ -10,6 +11,8 @@ import { about } from '../check/explanation.ts';
 import { hidesStatus, shownBy } from '../check/seen.ts';
 import { HOUR } from '../lib/clock.ts';
 import type { OptionName, Options } from '../plan/options.ts';
+import { durabilityOf } from '../world/build.ts';
+import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'a client never notices that there are several nodes';
@@ -21,7 +24,6 @@ const REASONS: readonly OptionName[] = [
   'skewMs',
   'driftPpm',
   'clockJumpsPerHour',
-  'crashesPerHour',
   'pausesPerHour',
   'diskFaultsPerHour',
   'restoresPerHour',
@@ -32,7 +34,6 @@ const REASONS: readonly OptionName[] = [
   'linkFaultsPerHour',
   'joins',
   'removals',
-  'destroy',
   'rotationsPerHour',
   'liars',
   'older',
@@ -63,22 +64,28 @@ interface WatchedRequest {
   readonly isFirstUse: boolean;
 }
 
+interface Health {
+  /** There has been no fault, except for the failures of one machine. */
+  isCovered: boolean;
+  isHealthy: boolean;
+  areAllReplicated: boolean;
+  failedNode?: number;
+}
+
 export function oldStates(): Checker {
   const best = new Map<string, Shown>();
   /** When each nonce was issued; undefined once it has been used. */
   const nonces = new Map<string, number | undefined>();
   const open = new Map<number, WatchedRequest>();
-  let isCalm: boolean | undefined;
+  let health: Health | undefined;
   return {
     name: 'old-states',
-    watches: ['call', 'reply', 'fault', 'crash', 'stop', 'disk', 'dropped'],
+    watches: ['call', 'reply', 'step', 'fault', 'crash', 'stop', 'disk', 'dropped'],
     observe: (observation, world) => {
-      if (observation.kind !== 'call' && observation.kind !== 'reply') {
-        isCalm = false;
-        return undefined;
-      }
-      isCalm ??= hasNoReason(world.options);
-      if (!isCalm) return undefined;
+      health ??= { isCovered: hasNoReason(world.options), isHealthy: true, areAllReplicated: true };
+      if (health.isCovered) follow(health, observation, world);
+      if (!health.isCovered || !(health.isHealthy || health.areAllReplicated)) return undefined;
+      if (observation.kind !== 'call' && observation.kind !== 'reply') return undefined;
       if (observation.kind === 'call') {
         open.set(observation.call, callOf(observation, best, nonces));
         return undefined;
@@ -88,9 +95,33 @@ export function oldStates(): Checker {
       if (nonce) nonces.set(nonce, atUs);
       const call = open.get(observation.call);
       open.delete(observation.call);
-      return call && judge(call, observation, best, world);
+      return call && judge(call, observation, best, health.isHealthy, world);
     },
   };
+}
+
+function follow(health: Health, observation: Observation, { nodes, options }: WorldView): void {
+  switch (observation.kind) {
+    case 'call':
+    case 'reply':
+      return;
+    case 'step':
+      health.areAllReplicated &&= observation.effects.every((effect) => {
+        return effect.kind !== 'release' || effect.outcome === 'replicated';
+      });
+      return;
+    case 'fault':
+      health.isCovered = ['crash', 'destroy'].includes(observation.decision.kind);
+      break;
+    case 'crash':
+    case 'stop':
+      health.isCovered = (health.failedNode ??= observation.node) === observation.node;
+      break;
+    case 'disk':
+      health.isCovered = false;
+  }
+  health.isHealthy = false;
+  health.areAllReplicated &&= nodes.every((node) => durabilityOf(node, options) !== 'local');
 }
 
 function hasNoReason(options: Options): boolean {
@@ -117,6 +148,7 @@ function judge(
   { object, rank, isFirstUse }: WatchedRequest,
   { node, reply, atUs }: Observed<'reply'>,
   best: Map<string, Shown>,
+  isHealthy: boolean,
   world: WorldView,
 ): Finding | undefined {
   if (reply.kind !== 'response') return undefined;
@@ -128,18 +160,20 @@ function judge(
   }
   if (atUs < ROUNDS * world.options.gossipIntervalMs * MS) return undefined;
   const wrong = (what: string): Finding => {
-    const end = `n${node} ${what}, although the cluster is healthy`;
+    const why = isHealthy ? 'the cluster is healthy' : 'only one machine has failed';
+    const end = `n${node} ${what}, although ${why}`;
     return {
       promise: PROMISE,
       nodes: [node],
       ...about(world, object.split('/')[1]!, end),
     };
   };
-  if (problemOf(response) === 'badNonce' && isFirstUse) return wrong('refuses a good nonce');
+  if (isHealthy && isFirstUse && problemOf(response) === 'badNonce')
+    return wrong('refuses a good nonce');
   if (rank === undefined) return undefined;
   // A 404 for a challenge can just mean that the authorization does not offer it.
   const isUnknown = response.status === 404 && response.route !== 'challenge';
-  if (isUnknown) return wrong(`knows nothing of ${object}, which a client was shown`);
+  if (isHealthy && isUnknown) return wrong(`knows nothing of ${object}, which a client was shown`);
   const isBehind = shown?.object === object && shown.rank < rank && !hidesStatus(shown);
   return isBehind ? wrong(`shows ${object} as ${shown.status}, after more was shown`) : undefined;
 }

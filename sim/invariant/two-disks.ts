@@ -1,7 +1,8 @@
-// Checks that acknowledged means on two disks. When an answer hands out a certificate, or confirms a
-// revocation, an account change, an operator's action or a kv write, another machine has stored
-// that version. So the answering machine could be destroyed at any later point. At the end, every
-// node has the version, unless each disk that had it then was lost.
+// Checks that acknowledged means on two disks. When an answer hands out a certificate, shows an
+// order or authorization that is no longer pending, or confirms a revocation, an account change, an
+// operator's action or a kv write, another machine has stored that version. So the answering
+// machine could be destroyed at any later point. At the end, every node has the version, unless
+// each disk that had it then was lost.
 // Allows: an answer that the node reported as unreplicated, after a failed sync or a full timeout,
 // unless the durability is strict; `local` durability; earlier releases; a node that knows no peer.
 

@@ -37,6 +37,19 @@ export const ACKNOWLEDGEMENTS: readonly Mutant[] = [
     ],
   },
   {
+    name: 'the outcome of a validation does not wait',
+    what: 'an authorization is shown as valid while only one disk has that',
+    ...CAUGHT,
+    build: AS_IT_IS,
+    patches: [
+      patch(Transaction, 'acknowledge', (real) => {
+        return function (this: Transaction, ...keys) {
+          if (keys[0]?.kind !== 'authorization') real.call(this, ...keys);
+        };
+      }),
+    ],
+  },
+  {
     name: 'sending a push counts as its confirmation',
     what: 'a held answer is released without waiting for the response',
     ...CAUGHT,

@@ -1,0 +1,58 @@
+// What a client sees of its order after the node that served it is lost.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { Client, path } from '../testing/client.ts';
+import { Cluster } from '../testing/cluster.ts';
+
+/** An order on `a` that all nodes know as pending. */
+function started() {
+  const cluster = new Cluster(['a', 'b', 'c'], { durability: 'replicated' });
+  const client = Client.registered(cluster.rig('a'));
+  const reply = client.order(['x.example.com']);
+  cluster.run(2);
+  const urls = { order: reply.header('location')!, authorization: reply.body['authorizations'][0] };
+  const read = (kind: keyof typeof urls) => client.post(path(urls[kind]), undefined);
+  return { cluster, client, order: reply.body, read };
+}
+
+type Scene = ReturnType<typeof started>;
+
+function deactivate({ client, order }: Scene): void {
+  client.post(path(order['authorizations'][0]), { status: 'deactivated' });
+}
+
+const prove = ({ client, order }: Scene) => client.prove(order);
+const finalize = ({ client, order }: Scene) => client.finalize(order);
+
+const CASES = [
+  ['authorization', 'valid', [prove]],
+  ['authorization', 'deactivated', [prove, deactivate]],
+  ['order', 'ready', [prove]],
+  ['order', 'invalid', [prove, deactivate]],
+  ['order', 'valid', [prove, finalize]],
+] as const;
+
+for (const [kind, status, steps] of CASES) {
+  test(`an ${kind} that was shown as ${status} stays so on every node without its creator`, () => {
+    for (const survivor of ['b', 'c']) {
+      const scene = started();
+      const { cluster, client, read } = scene;
+      for (const step of steps) step(scene);
+      assert.is(read(kind).body['status'], status);
+      cluster.stop('a');
+      client.rig = cluster.rig(survivor);
+      assert.is(read(kind).body['status'], status, survivor);
+    }
+  });
+}
+
+test('a node that reaches no peer serves what it has', () => {
+  const { cluster, client, read } = started();
+  cluster.stop('a');
+  cluster.stop('c');
+  client.rig = cluster.rig('b');
+  assert.is(read('authorization').body['status'], 'pending');
+});
+
+test.run();
