@@ -109,6 +109,11 @@ test('ids are the same in every run of an input, and differ within it and betwee
   assert.is.not(other.newId(), ids[0]);
 });
 
+test('no id begins with a dash, which hooks and clients would take for an option', () => {
+  const tx = transaction(new Cache(8), memory());
+  for (let count = 0; count < 1000; count++) assert.match(tx.newId(), /^\w[\w-]{21}$/);
+});
+
 test('a handler reads what it wrote, and the other fields stay', () => {
   const cache = new Cache(8);
   cache.write(record('a', { status: 'pending', made: 1 }));

@@ -130,6 +130,17 @@ test("an operator's client certificate can be replaced and removed, and the toke
   assert.is((await away({ AKAMU_SERVER: member.url, AKAMU_TOKEN: out }, 'audit', 'list')).code, 0);
 });
 
+test('no generated EAB key or key ID begins with a dash, as one in 64 random ones would', async () => {
+  const token = (await akamu('operator', 'create', 'fleet', '--role', 'ca_ra')).out.trim();
+  const headers = { 'Content-Type': 'application/json', Authorization: `Bearer ${token}` };
+  const create = async (): Promise<void> => {
+    const response = await fetch(`${member.url}/admin/eab`, { method: 'POST', headers });
+    const { kid, secret } = (await response.json()) as { kid: string; secret: string };
+    assert.match(`${kid} ${secret}`, /^\w[\w-]{11} \w[\w-]{42}$/);
+  };
+  for (let batch = 0; batch < 20; batch++) await Promise.all(Array.from({ length: 10 }, create));
+});
+
 test('whoever may not do it learns so before he is asked whether he is sure', async () => {
   const { out } = await akamu('operator', 'create', 'eve', '--role', 'auditor');
   const env = { AKAMU_SERVER: member.url, AKAMU_TOKEN: out };
