@@ -136,7 +136,7 @@ function acmeServer(node: ServerNode, routes: Routes, tls: ListenerTls | undefin
     routes,
   );
   const server = createServer(withHealth(engine, front), log, tls?.options);
-  admitClients(server, config, log);
+  admitClients(server, config, () => node.authorities.values(), log);
   server.keepAliveTimeout = config.server.keepAliveSecs * 1000;
   return server;
 }

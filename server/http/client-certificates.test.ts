@@ -8,11 +8,12 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readConfig } from '../../io/config/index.ts';
-import { toPem } from '../../io/files/pem.ts';
+import { fromPem, toPem } from '../../io/files/pem.ts';
 import { createLog } from '../../io/log.ts';
 import { type OpenedCa, openCa } from '../ca/ca.ts';
 import { issueToOperator } from '../node/operator-certificate.ts';
 import type { TlsIdentity } from '../node/own-certificate.ts';
+import { parseCertificate } from '../x509/certificate.ts';
 import { generateCaKey } from '../x509/keys.ts';
 import { makeCsr } from '../x509/make-csr.ts';
 import { admitClients, clientTrust } from './client-certificates.ts';
@@ -80,7 +81,7 @@ async function withListener(
     trust,
   );
   const server = createServer((_, reply) => void reply.end('hello'), log, tls.options);
-  admitClients(server, read.config, log);
+  admitClients(server, read.config, () => [ours], log);
   tls.keep(server as Server);
   const port = Number((await listen(server, '127.0.0.1:0', 'listen_addr')).split(':')[1]);
   const attempt: Try = (identity) => {
@@ -139,6 +140,16 @@ test('another CA under our root is not trusted, but both keys of a re-keyed CA a
     assert.equal([await attempt(ofOwn), await attempt(ofOthers)], [200, 200]);
   };
   await withListener('', both, rekeyed);
+});
+
+test('if our CA is a root, the other CAs that it has signed are not trusted', () => {
+  const certificate = parseCertificate(fromPem(own.rootPem!)[0]!.der);
+  const root = { ...own, issuer: { ...own.issuer, certificate } };
+  const refused = async (attempt: Try, _: ListenerTls, lines: readonly string[]): Promise<void> => {
+    assert.is(await attempt({ ...ofOwn, cert: ofOwn.cert + own.chainPem }), 'refused');
+    assert.match(lines.join(''), 'from a subordinate CA');
+  };
+  return withListener('', refused, root);
 });
 
 test('the CAs in files count, also once the files have changed', () => {

@@ -27,15 +27,20 @@ export function clientTrust(
   };
 }
 
-/** Closes connections from clients that the configuration does not admit. */
-export function admitClients(server: Server, { tls }: Pick<Config, 'tls'>, log: Log): void {
+/** Closes connections from clients that the configuration does not admit. `own`: our CAs. */
+export function admitClients(
+  server: Server,
+  { tls }: Pick<Config, 'tls'>,
+  own: () => Iterable<OpenedCa>,
+  log: Log,
+): void {
   const { clientAuth } = tls;
   if (clientAuth === undefined) return;
   const notices = new Notices(log, undefined, 'tls');
   const [serve] = server.listeners('secureConnection') as ((socket: TLSSocket) => void)[];
   server.removeAllListeners('secureConnection');
   server.on('secureConnection', (socket: TLSSocket) => {
-    const reason = refusalOf(socket, clientAuth.required);
+    const reason = refusalOf(socket, clientAuth, own);
     if (reason === undefined) {
       serve!.call(server, socket);
       return;
@@ -51,11 +56,22 @@ function issuersOf(ca: OpenedCa): readonly X509Certificate[] {
   return [ca, ...ca.heirs].map(({ issuer }) => new X509Certificate(issuer.certificate.der));
 }
 
-function refusalOf(socket: TLSSocket, required: boolean): string | undefined {
-  const isShown = Object.keys(socket.getPeerCertificate()).length > 0;
-  if (!isShown)
+function refusalOf(
+  socket: TLSSocket,
+  { required, caFiles }: NonNullable<Config['tls']['clientAuth']>,
+  own: () => Iterable<OpenedCa>,
+): string | undefined {
+  const certificate = socket.getPeerX509Certificate();
+  if (certificate === undefined) {
     return required
       ? 'the client sent no certificate, but [tls.client_auth] requires one'
       : undefined;
-  return socket.authorized ? undefined : String(socket.authorizationError);
+  }
+  if (!socket.authorized) return String(socket.authorizationError);
+  if (caFiles.length > 0) return undefined;
+  // An imported CA, such as a company's root, may also have signed other CAs.
+  const isOurs = [...own()]
+    .flatMap(issuersOf)
+    .some(({ publicKey }) => certificate.verify(publicKey));
+  return isOurs ? undefined : 'the certificate is from a subordinate CA; list that CA in ca_files';
 }
