@@ -36,12 +36,12 @@ export function issuingCertificate(call: Call): Outcome {
 
 /** GET /ca/root.cer: the trust anchor, or the highest certificate that is known here. */
 export function rootCertificate(call: Call): Outcome {
-  return certificate(certificatesIn(askedCa(call).rootPem).at(-1));
+  return certificate(certificatesIn(rootOwner(call).rootPem).at(-1));
 }
 
 /** GET /ca/root.crl: the root's CRL, which lists revoked intermediates. */
 export function rootList(call: Call): Outcome {
-  const { rootListDer } = askedCa(call);
+  const { rootListDer } = rootOwner(call);
   if (rootListDer === undefined) {
     const detail = 'this CA has no root CRL';
     throw problem('malformed', detail, { status: 404, asks: 'nobody' });
@@ -51,12 +51,25 @@ export function rootList(call: Call): Outcome {
 
 /** GET /ca/root: the trust anchor in PEM, for operators to distribute. */
 export function rootPem(call: Call): Outcome {
-  return current(askedCa(call).rootPem, 'application/x-pem-file');
+  return current(rootOwner(call).rootPem, 'application/x-pem-file');
+}
+
+/** GET /ca/roots: the roots of all the default CA's keys, including one that is not in use yet. */
+export function allRoots({ policy }: Call): Outcome {
+  const { id } = defaultCa(policy);
+  const keys = policy.cas.filter((ca) => (ca.successorOf ?? ca.id) === id);
+  const roots = keys.flatMap(({ rootPem, alternate }) => [rootPem, alternate?.rootPem ?? '']);
+  return current([...new Set(roots)].join(''), 'application/x-pem-file');
 }
 
 /** GET /ca/chain: the chain that follows a leaf. */
 export function issuerChain({ policy }: Call): Outcome {
   return current(issuingCa(policy).chainPem, 'application/pem-certificate-chain');
+}
+
+/** Certificates refer to a root by CA id, so the paths without one can follow the current root. */
+function rootOwner(call: Call): CaPolicy {
+  return call.ids[0] === undefined ? issuingCa(call.policy) : askedCa(call);
 }
 
 function certificate(base64: string | undefined): Outcome {

@@ -3,7 +3,7 @@
 
 import type { Transaction } from '../contract/akamu.ts';
 import type { Actor } from '../contract/event.ts';
-import { issuingCa, type Policy } from '../contract/policy.ts';
+import { type CaPolicy, issuingCa, type Policy } from '../contract/policy.ts';
 import { first } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
 import { toBase64 } from '../lib/bytes.ts';
@@ -21,14 +21,27 @@ import { openedCa } from './ca-certificates.ts';
 import { isCompromised, reportCompromise } from './compromise.ts';
 import type { Call } from './request.ts';
 
+/** The chains of a certificate, by the suffix of their URLs. Each links to the others (§7.4.2). */
+const CHAINS = {
+  '': (ca: CaPolicy) => ca.chainPem,
+  '/alternate': (ca: CaPolicy) => ca.alternate?.chainPem,
+  '/full': (ca: CaPolicy) => ca.fullChainPem,
+} as const;
+type Form = keyof typeof CHAINS;
+
 /** POST-as-GET cert/{serial}: leaf and intermediates. */
 export function downloadCertificate(call: Call): Outcome {
-  return download(call, 'chainPem', '/full');
+  return download(call, '');
 }
 
 /** POST-as-GET cert/{serial}/full: the same with the root at its end (`rel="alternate"`). */
 export function downloadFullChain(call: Call): Outcome {
-  return download(call, 'fullChainPem', '');
+  return download(call, '/full');
+}
+
+/** POST-as-GET cert/{serial}/alternate: the chain to the CA's other root. */
+export function downloadAlternateChain(call: Call): Outcome {
+  return download(call, '/alternate');
 }
 
 /** POST revoke-cert. */
@@ -77,11 +90,7 @@ export function revoke(tx: Transaction, certificate: Draft, reason: number, who:
   return true;
 }
 
-function download(
-  { tx, policy, signed, ids }: Call,
-  chain: 'chainPem' | 'fullChainPem',
-  alternate: '' | '/full',
-): Outcome {
+function download({ tx, policy, signed, ids }: Call, form: Form): Outcome {
   const certificate = issuedCertificate(tx, ids[0]!);
   if (certificate === undefined) {
     throw problem('malformed', 'certificate not found', { status: 404 });
@@ -91,27 +100,32 @@ function download(
     throw problem('unauthorized', 'this certificate belongs to another account');
   }
   tx.acknowledge(certificate);
+  const ca = issuerOf(policy, certificate);
+  const others = (Object.keys(CHAINS) as Form[]).filter(
+    (each) => each !== form && CHAINS[each](ca) !== undefined,
+  );
   return answer(200, {
-    body: chainOf(policy, certificate, chain),
+    body: chainOf(policy, certificate, form),
     contentType: 'application/pem-certificate-chain',
     // No `up` link: that is for single-certificate formats, and some clients would POST to it.
-    links: [
-      {
-        url: policy.baseUrl + certificatePath(order, certificate.id, alternate),
-        rel: 'alternate',
-      },
-    ],
+    links: others.map((each) => ({
+      url: policy.baseUrl + certificatePath(order, certificate.id, each),
+      rel: 'alternate',
+    })),
   });
 }
 
 /** A certificate and its issuer chain, in PEM. */
-export function chainOf(
-  policy: Policy,
-  certificate: Draft,
-  chain: 'chainPem' | 'fullChainPem' = 'chainPem',
-): string {
-  const { ca, der } = certificateSpec(certificate);
-  return pemBlock('CERTIFICATE', der) + (openedCa(policy, ca) ?? issuingCa(policy))[chain];
+export function chainOf(policy: Policy, certificate: Draft, form: Form = ''): string {
+  const ca = issuerOf(policy, certificate);
+  // Another node may have offered an alternate chain that this one has not loaded yet.
+  return (
+    pemBlock('CERTIFICATE', certificateSpec(certificate).der) + (CHAINS[form](ca) ?? ca.chainPem)
+  );
+}
+
+function issuerOf(policy: Policy, certificate: Draft): CaPolicy {
+  return openedCa(policy, certificateSpec(certificate).ca) ?? issuingCa(policy);
 }
 
 function findCertificate(tx: Transaction, der: Uint8Array): Draft {

@@ -23,6 +23,7 @@ const OPEN = [
   '/ca/chain',
   '/ca/crl.pem',
   '/ca/default/crl.pem',
+  '/ca/roots',
   '/ca/default/status/0a',
 ];
 const SIGNED = [
@@ -37,6 +38,7 @@ const SIGNED = [
   '/acme/chall/x/http-01',
   '/acme/cert/x',
   '/acme/cert/x/full',
+  '/acme/cert/x/alternate',
   '/acme/revoke-cert',
   '/acme/key-change',
 ];

@@ -26,13 +26,19 @@ import { coverageOf, Problem, problem, problemIn } from '../web/problem.ts';
 import { listOrders, newAccount, updateAccount } from './account.ts';
 import { newAuthorization, updateAuthorization } from './authorization.ts';
 import {
+  allRoots,
   issuerChain,
   issuingCertificate,
   rootCertificate,
   rootList,
   rootPem,
 } from './ca-certificates.ts';
-import { downloadCertificate, downloadFullChain, revokeCertificate } from './certificate.ts';
+import {
+  downloadAlternateChain,
+  downloadCertificate,
+  downloadFullChain,
+  revokeCertificate,
+} from './certificate.ts';
 import { certificateStatus } from './certificate-status.ts';
 import { respondToChallenge } from './challenge.ts';
 import { chainCrls, revocationList } from './crl.ts';
@@ -78,6 +84,7 @@ const ROUTES: readonly Route[] = [
   signed('challenge', 'acme/chall/*/*', 'account', 'both', respondToChallenge),
   signed('cert', 'acme/cert/*', 'account', 'get', downloadCertificate),
   signed('cert-full', 'acme/cert/*/full', 'account', 'get', downloadFullChain),
+  signed('cert-alternate', 'acme/cert/*/alternate', 'account', 'get', downloadAlternateChain),
   signed('revoke-cert', 'acme/revoke-cert', 'either', 'post', revokeCertificate),
   signed('key-change', 'acme/key-change', 'account', 'post', changeKey),
   open('renewal-info', 'acme/renewal-info/*', renewalInformation, 'records'),
@@ -88,6 +95,7 @@ const ROUTES: readonly Route[] = [
   open('issuer', CA_PATHS.issuer, issuingCertificate),
   open('issuer-of', CA_PATHS['issuer-of'], issuingCertificate),
   open('root', CA_PATHS.root, rootPem),
+  open('roots', CA_PATHS.roots, allRoots),
   open('root-der', CA_PATHS['root-der'], rootCertificate),
   open('root-der-of', CA_PATHS['root-der-of'], rootCertificate),
   open('root-crl', CA_PATHS['root-crl'], rootList),

@@ -11,12 +11,16 @@ import { field, kind } from '../crdt/kind.ts';
 import { first } from '../crdt/lattice.ts';
 import type { Record } from '../crdt/record.ts';
 import { object, optional, text, time } from '../crdt/shape.ts';
+import { gateOf } from '../gossip/gates.ts';
 import { toBase64Url } from '../lib/bytes.ts';
 import { audit } from '../object/audit-trail.ts';
 import { done, refusal } from '../runtime/result.ts';
 
 /** Files of all CAs together. Each renewal or rollover adds only a few. */
 const MAX_LISTED = 500;
+
+/** The PEM label of a chain record (server/ca/chain-record.ts), which older nodes ignore. */
+export const CHAIN_LABEL = 'AKAMU CA CHAIN';
 
 /** Never deleted. `key` is the PEM of the issuing key, sealed under the CA's first key, in base64url. */
 export const CA_FILE = kind('ca-file', {
@@ -46,6 +50,16 @@ export function addCaFile(
       'too_large',
       'the file is too large to replicate',
       'use a key type with smaller keys and signatures',
+    );
+  }
+  const membership = tx.node.gossip?.membership;
+  const gate = membership && gateOf(membership, tx.unready === undefined, 'ca-chains');
+  if (gate?.enabled === false && pem.includes(CHAIN_LABEL)) {
+    const waiting = gate.waitsFor.join(', ') || 'its first sync';
+    return refusal(
+      'conflict',
+      `every node must support this change, and this node is waiting for ${waiting}`,
+      'upgrade or remove the nodes that akamu cluster status names, then try again',
     );
   }
   const id = `${ca}/${toBase64Url(tx.primitives.sha256(pem))}`;

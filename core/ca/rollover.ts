@@ -21,11 +21,11 @@ interface Rekeyed extends Key {
 type Generation<Ca extends Rekeyed> = Ca | Ca['heirs'][number];
 
 /** Time for gossip to bring the new key to every node, since any node may finalize an order. */
-const PROPAGATION_MS = 120_000;
+export const PROPAGATION_MS = 120_000;
 
 /** When a successor that was added at `addedMs` takes over. */
-export function activationMs(addedMs: number): number {
-  return addedMs + PROPAGATION_MS;
+export function activationMs(addedMs: number, delayMs: number = PROPAGATION_MS): number {
+  return addedMs + delayMs;
 }
 
 /**

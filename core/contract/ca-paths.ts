@@ -14,6 +14,8 @@ export const CA_PATHS = {
   'issuer-of': 'ca/*/issuer.cer',
   /** The trust anchor, PEM and DER. */
   root: 'ca/root',
+  /** Every root that the default CA's chains lead to, PEM. */
+  roots: 'ca/roots',
   'root-der': 'ca/root.cer',
   'root-der-of': 'ca/*/root.cer',
   /** The trust anchor's CRL, DER. */

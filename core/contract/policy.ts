@@ -17,6 +17,8 @@ export interface CaPolicy {
   readonly chainPem: string;
   readonly fullChainPem: string;
   readonly rootPem: string;
+  /** A second chain and its root, while the CA moves from one root to another. */
+  readonly alternate?: { readonly chainPem: string; readonly rootPem: string };
   /** The root's CRL, in padded base64. */
   readonly rootListDer?: string;
   /** SHA-256 of the CA's own public keys (base64url), which no leaf may use. */

@@ -14,6 +14,8 @@ export const PROTOCOL = 1;
 export const FEATURES = {
   /** Nodes compare their shared settings. */
   'settings-check': 1,
+  /** Chain records, which give a CA a new chain or root (core/ca/files.ts). */
+  'ca-chains': 1,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

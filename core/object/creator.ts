@@ -10,7 +10,7 @@ import type { RecordKey } from '../crdt/record.ts';
 const TAG = 4;
 const UNTAGGED = 22;
 const BY_ID = /^\/acme\/(order|authz|chall)\/(([\w-]{4})[\w-]{22})(?:[/?]|$)/;
-const BY_QUERY = /^\/acme\/cert\/([\w-]+)(?:\/full)?\?n=([\w-]{4})$/;
+const BY_QUERY = /^\/acme\/cert\/([\w-]+)(?:\/full|\/alternate)?\?n=([\w-]{4})$/;
 
 /** The object of a request, and the tag of its creator. */
 export interface Tagged {

@@ -31,6 +31,10 @@ export interface CertificateAuthority {
   readonly chainPem: string;
   /** The trust anchor in PEM; undefined if this node has only the intermediates. */
   readonly rootPem: string | undefined;
+  /** A second chain, to another root, and when its first certificate expires. */
+  readonly alternate:
+    | { readonly chainPem: string; readonly rootPem: string; readonly expiresMs: number }
+    | undefined;
   /** The trust anchor's CRL, if any. */
   readonly rootList: RevocationList | undefined;
   /** SHA-256 of the SubjectPublicKeyInfo of every key of this CA, unpadded base64url. */
@@ -88,10 +92,12 @@ export function openCa(config: CaConfig, door: CaDoor): OpenedCa {
 
 /** Builds a CA from its loaded files. */
 export function authorityOf(config: CaConfig, files: CaFiles): CertificateAuthority {
-  const { issuer, above, rootList, made } = files;
+  const { issuer, above, alternate, rootList, made } = files;
   const all = [issuer.certificate, ...above];
   const top = all.at(-1)!;
-  const spkiHashes = new Set(all.map(({ spki }) => hash('sha256', spki, 'base64url')));
+  const spkiHashes = new Set(
+    [...all, ...(alternate ?? [])].map(({ spki }) => hash('sha256', spki, 'base64url')),
+  );
   const serialSecret = deriveSecret(issuer.key, 'certificate serial numbers');
   const limits = chainLimits(all);
   const policy = leafPolicy(config, limits);
@@ -102,6 +108,13 @@ export function authorityOf(config: CaConfig, files: CaFiles): CertificateAuthor
     issuer,
     chainPem: chainOf(all).map(certificatePem).join(''),
     rootPem: isSelfIssued(top) ? certificatePem(top) : undefined,
+    alternate: alternate && {
+      chainPem: chainOf([issuer.certificate, ...alternate])
+        .map(certificatePem)
+        .join(''),
+      rootPem: certificatePem(alternate.at(-1)!),
+      expiresMs: Math.min(...alternate.map(({ notAfterMs }) => notAfterMs)),
+    },
     rootList,
     spkiHashes,
     keyIds: keyIdsOf(all),

@@ -5,9 +5,16 @@
 
 import { equalBytes } from '../../core/lib/bytes.ts';
 import { type Certificate, subjectOf } from '../x509/certificate.ts';
-import { findExtension, readBasicConstraints } from '../x509/extension-reader.ts';
+import {
+  allowsUsage,
+  findExtension,
+  readAuthorityKeyIdentifier,
+  readBasicConstraints,
+  readSubjectKeyIdentifier,
+} from '../x509/extension-reader.ts';
 import { readPublicKey } from '../x509/public-key.ts';
 import { requiredPolicies } from './chain-policies.ts';
+import { pinnedSerial } from './reissue.ts';
 
 /** A warning: Akamu can work with this, but clients may not. */
 export interface Doubt {
@@ -15,22 +22,53 @@ export interface Doubt {
   readonly fix: string;
 }
 
-/** `chain` starts with the issuing certificate. Throws Refusal or DerError. */
+type Check = (
+  certificate: Certificate,
+  below: number,
+  chain: readonly Certificate[],
+) => Doubt | undefined;
+
+/** Everything that some client rejects. `chain` starts with the issuing certificate. */
 export function chainDoubts(chain: readonly Certificate[], nowMs: number): readonly Doubt[] {
+  return [...chainErrors(chain, nowMs), ...applied([extensionDoubt, keyDoubt, nameDoubt], chain)];
+}
+
+/** What fails path validation (RFC 5280 §6.1) in any client. Throws Refusal or DerError. */
+export function chainErrors(chain: readonly Certificate[], nowMs: number): readonly Doubt[] {
+  const inTime: Check = (certificate) => timeDoubt(certificate, nowMs);
+  return applied([inTime, signerDoubt, lengthDoubt, keyIdDoubt, policyDoubt], chain);
+}
+
+function applied(checks: readonly Check[], chain: readonly Certificate[]): readonly Doubt[] {
   return chain.flatMap((certificate, below) => {
-    const found = [
-      timeDoubt(certificate, nowMs),
-      extensionDoubt(certificate),
-      lengthDoubt(certificate, below),
-      keyDoubt(certificate),
-      nameDoubt(certificate, chain[below + 1]),
-      below === 0 ? policyDoubt(chain) : undefined,
-    ];
+    const found = checks.flatMap((check) => check(certificate, below, chain) ?? []);
     const whose = `the certificate of ${subjectOf(certificate)}`;
-    return found.flatMap((each) =>
-      each ? [{ ...each, message: `${whose} ${each.message}` }] : [],
-    );
+    return found.map((each) => ({ ...each, message: `${whose} ${each.message}` }));
   });
+}
+
+function signerDoubt({ extensions, version }: Certificate): Doubt | undefined {
+  const constraints = findExtension(extensions, 'basicConstraints');
+  const isCa = constraints ? readBasicConstraints(constraints.value).ca : version < 3;
+  if (isCa && allowsUsage(extensions, 'keyCertSign')) return undefined;
+  const fix = 'have it issued as a CA certificate, with CA:TRUE and keyCertSign';
+  return { message: 'may not sign certificates', fix };
+}
+
+function keyIdDoubt(
+  { extensions }: Certificate,
+  below: number,
+  chain: readonly Certificate[],
+): Doubt | undefined {
+  const upper = chain[below + 1];
+  const named = findExtension(extensions, 'authorityKeyIdentifier');
+  if (upper === undefined || named === undefined) return undefined;
+  const own = findExtension(upper.extensions, 'subjectKeyIdentifier');
+  const keyId = readAuthorityKeyIdentifier(named.value);
+  const isKey = !own || !keyId || equalBytes(keyId, readSubjectKeyIdentifier(own.value));
+  if (isKey && (pinnedSerial(named) ?? upper.serial) === upper.serial) return undefined;
+  const message = "has an authorityKeyIdentifier that does not match its issuer's certificate";
+  return { message, fix: 'use the parent certificate that it was issued under' };
 }
 
 function timeDoubt({ notBeforeMs, notAfterMs }: Certificate, nowMs: number): Doubt | undefined {
@@ -67,8 +105,12 @@ function lengthDoubt({ extensions }: Certificate, below: number): Doubt | undefi
   return { message, fix: 'reissue it with a larger pathLenConstraint' };
 }
 
-function policyDoubt(chain: readonly Certificate[]): Doubt | undefined {
-  if (requiredPolicies(chain)?.length !== 0) return undefined;
+function policyDoubt(
+  _: Certificate,
+  below: number,
+  chain: readonly Certificate[],
+): Doubt | undefined {
+  if (below > 0 || requiredPolicies(chain)?.length !== 0) return undefined;
   const message =
     'has no certificate policy that its chain accepts, although the chain requires one';
   return { message, fix: 'reissue it with a policy that its parent certificates allow' };
@@ -84,7 +126,12 @@ function keyDoubt({ spki }: Certificate): Doubt | undefined {
   };
 }
 
-function nameDoubt({ issuer }: Certificate, upper: Certificate | undefined): Doubt | undefined {
+function nameDoubt(
+  { issuer }: Certificate,
+  below: number,
+  chain: readonly Certificate[],
+): Doubt | undefined {
+  const upper = chain[below + 1];
   if (upper === undefined || equalBytes(issuer, upper.subject)) return undefined;
   const message =
     "encodes its issuer name differently from the issuer's subject, so GnuTLS rejects it";

@@ -22,6 +22,8 @@ export { isSelfIssued };
 export interface Chain {
   /** The known parent certificates, nearest first. */
   readonly above: readonly Certificate[];
+  /** The parents on a second path, to another root. */
+  readonly alternate: readonly Certificate[] | undefined;
   /** Problems that clients would have with the chain at this time. */
   readonly doubts: (nowMs: number) => readonly Doubt[];
 }
@@ -37,11 +39,11 @@ export function findChain(
   paths: CaPaths,
 ): Chain {
   const known = [...inFile, ...besides].filter((each) => each !== issuing);
-  const above = certificatesAbove(issuing, known);
+  const { above, alternate } = chainsAbove(issuing, known);
   const chain = [issuing, ...above];
   for (const each of chain) refuseBroken(each, paths.cert);
   const top = chain.at(-1)!;
-  const strangers = strangersIn(known, chain);
+  const strangers = strangersIn(known, [...chain, ...(alternate ?? [])]);
   const own = strangers.find((each) => inFile.includes(each));
   if (own !== undefined) {
     const { message, fix } = isSignedBy(own, issuing) ? keyAbove(issuing, own) : explain(top, own);
@@ -51,7 +53,36 @@ export function findChain(
   const isMeant = !isSelfIssued(top) || paths.rootCert !== rootBeside(paths.cert);
   const [stranger] = strangers;
   const strange = stranger !== undefined && isMeant ? [explain(top, stranger)] : [];
-  return { above, doubts: (nowMs) => [...strange, ...chainDoubts(chain, nowMs)] };
+  return { above, alternate, doubts: (nowMs) => [...strange, ...chainDoubts(chain, nowMs)] };
+}
+
+/** The paths from `issuing` upwards. At a fork, the first match in `known` is the default. */
+export function chainsAbove(
+  issuing: Certificate,
+  known: readonly Certificate[],
+): Omit<Chain, 'doubts'> {
+  const above = certificatesAbove(issuing, known);
+  const top = above.at(-1) ?? issuing;
+  const others = [issuing, ...above].slice(0, -1).flatMap((lower, at) => {
+    const forks = known.filter((each) => each !== above[at] && isSignedBy(lower, each));
+    return forks.map((fork) => [...above.slice(0, at), fork, ...certificatesAbove(fork, known)]);
+  });
+  const alternate = others.find((path) => {
+    const root = path.at(-1)!;
+    return isSelfIssued(root) && !isSignedBy(top, root);
+  });
+  return { above, alternate };
+}
+
+/** The certificates of an intermediate's parent, a self-signed one first. */
+export function parentsOf({ above, alternate = [] }: Partial<Chain>): readonly Certificate[] {
+  const parents = [above?.[0], alternate[0]].filter((each) => each !== undefined);
+  return parents.sort((a, b) => Number(isSelfIssued(b)) - Number(isSelfIssued(a)));
+}
+
+/** The certificate whose CRL a CA serves as its root CRL: its parent's root, or else its own. */
+export function listSignerOf(chains: Partial<Chain>): Certificate | undefined {
+  return parentsOf(chains).find(isSelfIssued) ?? chains.above?.at(-1);
 }
 
 /** Whether `upper` signed `lower`, for any key type that OpenSSL supports. */
@@ -85,7 +116,7 @@ function certificatesAbove(
 }
 
 /** A self-signed root may use any algorithm, since clients do not verify its signature. */
-function refuseBroken(certificate: Certificate, path: string): void {
+export function refuseBroken(certificate: Certificate, path: string): void {
   if (isSelfIssued(certificate)) return;
   const what = `the certificate of ${subjectOf(certificate)}`;
   const reason = brokenSignature(certificate.signatureAlgorithm, what);

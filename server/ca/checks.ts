@@ -85,7 +85,22 @@ export function checkIssuing(
   nowMs: number,
   above: readonly Certificate[] = [],
 ): void {
-  const { extensions, notAfterMs } = certificate;
+  checkCa(certificate, path);
+  const { notAfterMs } = certificate;
+  if (notAfterMs > nowMs) return;
+  const isOver = above.some((each) => each.notAfterMs <= nowMs);
+  const fix = isOver
+    ? 'its issuer has expired too: ' +
+      'run akamu ca renew to renew both, then have clients trust the new root certificate'
+    : 'run akamu ca renew, or have the parent CA sign a request from akamu ca csr';
+  throw new CaError(
+    `${path}: the certificate expired at ${new Date(notAfterMs).toISOString()}; ` +
+      `${fix} (also check this machine's clock)`,
+  );
+}
+
+/** Throws CaError unless the certificate may sign certificates and CRLs. */
+export function checkCa({ extensions }: Certificate, path: string): void {
   const constraints = findExtension(extensions, 'basicConstraints');
   if (constraints === undefined || !readBasicConstraints(constraints.value).ca) {
     throw new CaError(`${path}: not a CA certificate (basicConstraints must have CA:TRUE)`);
@@ -97,14 +112,4 @@ export function checkIssuing(
       );
     }
   }
-  if (notAfterMs > nowMs) return;
-  const isOver = above.some((each) => each.notAfterMs <= nowMs);
-  const fix = isOver
-    ? 'its issuer has expired too: ' +
-      'run akamu ca renew to renew both, then have clients trust the new root certificate'
-    : 'run akamu ca renew, or have the parent CA issue a new certificate for the same key';
-  throw new CaError(
-    `${path}: the certificate expired at ${new Date(notAfterMs).toISOString()}; ` +
-      `${fix} (also check this machine's clock)`,
-  );
 }

@@ -37,8 +37,8 @@ export interface CaConfig extends KeyAccess {
   /** Where clients can fetch the root's CRL and certificate. */
   readonly rootCrlUrl?: string;
   readonly rootUrl?: string;
-  /** `crlUrl` and `issuerUrl` of a successor CA (succession.ts), by its id. */
-  readonly heirAddresses?: (id: string) => Pick<CaConfig, 'crlUrl' | 'issuerUrl'>;
+  /** The URLs of a successor CA (succession.ts), by its id. */
+  readonly heirAddresses?: (id: string) => Pick<CaConfig, 'crlUrl' | 'issuerUrl' | 'rootCrlUrl'>;
 }
 
 export interface CaPaths extends KeyAccess {

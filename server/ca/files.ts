@@ -5,11 +5,12 @@
 import { makeIssuer } from '../x509/issuer.ts';
 import { attempt } from '../x509/refusal.ts';
 import type { Signer } from '../x509/signer.ts';
-import { findChain } from './chain.ts';
+import { findChain, listSignerOf } from './chain.ts';
 import {
   belongsTogether,
   type CertFile,
   certificatesIn,
+  checkCa,
   checkIssuing,
   issuerOf,
   openKey,
@@ -21,7 +22,7 @@ import { requireSame } from './lineage.ts';
 import { type CaDoor, type CaFiles, createCa } from './maker.ts';
 import { withHistory } from './replaced-key.ts';
 import { rootListIn } from './root-list.ts';
-import type { Succession } from './succession.ts';
+import { latestOf, type Succession } from './succession.ts';
 
 const LOCK_WAIT_MS = 10_000;
 const LOCK_POLL_MS = 25;
@@ -43,8 +44,10 @@ function openOrCreate(config: CaConfig, paths: CaPaths, door: CaDoor): Successio
       const chain = [files.issuer.certificate, ...files.above];
       requireSame(door.lineage, config.id, paths, chain);
       const whole = withHistory(files, paths, door, door.nowMs);
-      const { issuer, above } = (whole.heirs.at(-1) ?? whole).files;
-      checkIssuing(issuer.certificate, paths.cert, door.nowMs, above);
+      const { issuer, above } = latestOf(whole);
+      // A later key is in the database, so it can be renewed only while the server runs.
+      if (whole.heirs.length > 0) checkCa(issuer.certificate, paths.cert);
+      else checkIssuing(issuer.certificate, paths.cert, door.nowMs, above);
       return whole;
     }
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOCK_POLL_MS);
@@ -68,7 +71,7 @@ export function loadIfPresent(paths: CaPaths): CaFiles | undefined {
   if (key !== undefined) {
     throw new CaError(
       `key_file ${paths.key} exists but cert_file ${paths.cert} is missing; ` +
-        'restore the certificate, or move the key away to create a new CA',
+        'restore the certificate, install it with akamu ca import, or move the key away to create a new CA',
     );
   }
   if (cert !== undefined) {
@@ -96,6 +99,6 @@ function loadCa(paths: CaPaths, key: Signer, { certificates, pem }: CertFile): C
   const issuer = issuerOf(key, certificates, paths.key, paths.cert);
   const issuing = certificates.find(({ der }) => der === issuer.certificate.der)!;
   const besides = readCertFile('root certificate file', paths.rootCert)?.certificates ?? [];
-  const { above, doubts } = findChain(issuing, certificates, besides, paths);
-  return { issuer, above, doubts, rootList: rootListIn(pem, above.at(-1) ?? issuing) };
+  const chain = findChain(issuing, certificates, besides, paths);
+  return { issuer, ...chain, rootList: rootListIn(pem, listSignerOf(chain) ?? issuing) };
 }

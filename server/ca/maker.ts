@@ -76,7 +76,8 @@ export interface LaterFile {
 export interface CaFiles {
   readonly issuer: Issuer;
   readonly above: readonly Certificate[];
-  /** The CRL of the topmost certificate. */
+  readonly alternate?: Chain['alternate'];
+  /** The root's CRL (see `listSignerOf`). */
   readonly rootList?: RevocationList | undefined;
   /** The CRL entry that revokes this key (revoked-key.ts). */
   readonly revocation?: RevokedEntry;

@@ -1,168 +1,217 @@
-// What an operator signs with the root key: the next issuing certificate, for the same key or a new
-// one, and the root's next CRL. The root key is needed only for this step, never by a running
-// server.
-// Invariant: succession.ts accepts everything signed here.
+// What an operator signs with the root key: the next intermediate certificate, for the same key or
+// a new one, and the root's next CRL. A running server never needs the root key.
+// Invariant: a root that Akamu did not create is re-signed only on request, and gets no CRL here
+// unless it has one.
+// Never here: checking the result (proposal.ts).
 
-import { toHex } from '../../core/lib/bytes.ts';
+import { equalBytes } from '../../core/lib/bytes.ts';
 import { CLOCK_GRACE_MS } from '../../core/lib/time.ts';
-import { toPem } from '../../io/files/pem.ts';
-import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
-import { type Certificate, signCertificate } from '../x509/certificate.ts';
+import { dayOf } from '../../io/printable.ts';
+import {
+  type Certificate,
+  type CertificatePlan,
+  isSelfIssued,
+  issuerOf,
+  parseCertificate,
+  signCertificate,
+  subjectOf,
+} from '../x509/certificate.ts';
 import type { RevokedEntry } from '../x509/crl.ts';
 import { type Issuer, makeIssuer } from '../x509/issuer.ts';
-import { type CaKey, generateCaKey } from '../x509/keys.ts';
-import { encodeName, MAX_NAME_PART } from '../x509/name.ts';
-import { isSelfIssued } from './chain.ts';
-import { belongsTogether, certificatesIn, readKeyFile } from './checks.ts';
-import { firstSecret } from './cluster-secret-file.ts';
-import { type CaConfig, CaError, caPaths } from './config.ts';
-import { loadIfPresent } from './files.ts';
-import { type CaDoor, type LaterFile, lifetimeMs, rootAddresses } from './maker.ts';
-import { planIntermediate, planRoot, positiveSerial, wholeSecond } from './profile.ts';
-import { requireUnrevoked } from './revoked-key.ts';
-import { CRL_LABEL, signRootList } from './root-list.ts';
-import { sealKey } from './sealed-key.ts';
-import { type Succession, succession } from './succession.ts';
+import type { CaKey } from '../x509/keys.ts';
+import { commonNamesOf, MAX_NAME_PART, withCommonName } from '../x509/name.ts';
+import { parentsOf } from './chain.ts';
+import { openKey } from './checks.ts';
+import { type CaConfig, CaError } from './config.ts';
+import { pointers } from './leaf-policy.ts';
+import { type CaDoor, type CaFiles, lifetimeMs, rootAddresses } from './maker.ts';
+import { type CaPlanParts, positiveSerial, wholeSecond } from './profile.ts';
+import type { Proposal } from './proposal.ts';
+import { extensionsOf, isOwnRoot, POINTERS, planRenewal, planSuccessor } from './reissue.ts';
+import { signRootList } from './root-list.ts';
+import { generationsOf, latestOf, type Succession } from './succession.ts';
 
-/** The current CA, and its parent, whose key is available. */
+/** One intermediate of a CA, and its parent with the private key. */
 export interface Ceremony {
   readonly whole: Succession;
+  readonly files: CaFiles;
+  /** The intermediate itself, if it is self-signed. */
   readonly root: Issuer;
-  /** Seals a new key for the cluster. */
-  readonly secret: ClusterSecret;
 }
 
-/** Opens an existing CA, even an expired one, with its parent's key. Throws CaError. */
-export function beginCeremony(
-  config: CaConfig,
-  rootKeyFile: string,
-  later: readonly LaterFile[],
-  clusterSecret?: ClusterSecret,
-): Ceremony {
-  const paths = caPaths(config);
-  const files = loadIfPresent(paths);
-  if (files === undefined) {
-    throw new CaError(
-      `no CA found in ${paths.key} and ${paths.cert}; start the server once to create it`,
-    );
-  }
-  const secret = clusterSecret ?? firstSecret(files.issuer.key);
-  const whole = succession(files, later, { secret });
-  const [above] = files.above;
-  if (above === undefined) {
-    const fix =
-      'have the parent CA issue a new certificate for the same key, and save it to that file';
-    throw new CaError(
-      `${paths.cert}: the intermediate CA's issuer certificate was not found; ${fix}`,
-    );
-  }
-  return { whole, secret, root: makeIssuer(rootKeyOf(rootKeyFile, above), above.der) };
+export interface RenewalOptions {
+  readonly newKey?: CaKey | undefined;
+  /** Renew the root certificate even if it is imported or outlasts the intermediate. */
+  readonly renewsRoot?: boolean;
 }
 
 /**
- * Renews the root, with the same key and name, if it would expire before the next issuing
- * certificate. The old root works until it expires. `pem` is undefined if no renewal is needed.
+ * Opens the parent key of the latest intermediate, or of the latest among `candidates` that it
+ * signed. Throws CaError.
  */
-export function renewRoot(
+export function beginCeremony(
+  config: CaConfig,
+  whole: Succession,
+  rootKeyFile: string,
+  candidates: readonly CaFiles[] = [latestOf(whole)],
+): Ceremony {
+  const latest = latestOf(whole);
+  const { certificate } = latest.issuer;
+  if (isSelfIssued(certificate)) return { whole, files: latest, root: latest.issuer };
+  if (latest.above.length === 0) {
+    throw new CaError(
+      `${config.certFile}: the certificate of the parent CA, ${issuerOf(certificate)}, was not ` +
+        'found; add it to that file, or have the parent CA sign a request from akamu ca csr',
+    );
+  }
+  const key = openKey('root key file', rootKeyFile, config);
+  if (key === undefined) {
+    throw new CaError(
+      `the root key was not found at ${rootKeyFile}; put it back temporarily, or pass ` +
+        '--root-key FILE. If another team holds it, use akamu ca csr',
+    );
+  }
+  for (const files of candidates.toReversed()) {
+    const parent = parentsOf(files).find(({ spki }) => equalBytes(spki, key.publicKey.spki));
+    if (parent !== undefined) return { whole, files, root: makeIssuer(key, parent.der) };
+  }
+  throw new CaError(
+    `${rootKeyFile}: this key does not belong to the intermediate CA's issuer, ` +
+      `${issuerOf(certificate)}; pass that key with --root-key FILE`,
+  );
+}
+
+/** Signs the next intermediate certificate, and the root's if that is due. Throws CaError. */
+export function renew(
   ceremony: Ceremony,
   config: CaConfig,
   door: CaDoor,
-): { readonly ceremony: Ceremony; readonly pem?: string } {
-  const { whole, root } = ceremony;
-  const { subject, notBeforeMs, notAfterMs } = root.certificate;
-  const nextMs = wholeSecond(door.nowMs) + lifetimeMs(config);
-  if (notAfterMs >= nextMs) return { ceremony };
-  if (!isSelfIssued(root.certificate)) {
-    if (notAfterMs > door.nowMs) return { ceremony };
-    throw new CaError("the intermediate CA's issuer certificate has expired; renew that first");
+  { newKey, renewsRoot = false }: RenewalOptions = {},
+): Proposal {
+  const { files } = ceremony;
+  const old = files.issuer.certificate;
+  const serial = positiveSerial(door.random(16));
+  const wantedMs = wholeSecond(door.nowMs) + lifetimeMs(config);
+  if (isSelfIssued(old) && newKey === undefined) {
+    requireLater(old, wantedMs, 'raise ca_validity_years to extend it');
+    const plan = planRenewal(old, files.issuer, { serial, notAfterMs: wantedMs });
+    return { key: files.issuer.key, certificates: [signed(plan, files.issuer)], lists: [] };
   }
-  const plan = planRoot({
-    serial: positiveSerial(door.random(16)),
-    subject,
-    notBeforeMs,
-    notAfterMs: nextMs + lifetimeMs(config),
-    publicKey: root.key.publicKey,
-  });
-  const der = signCertificate(plan, root.key);
-  const next = makeIssuer(root.key, der);
-  const files = { ...whole.files, above: [...whole.files.above.slice(0, -1), next.certificate] };
+  const isDue = isOwnRoot(ceremony.root) && ceremony.root.certificate.notAfterMs < wantedMs;
+  const root =
+    isDue || renewsRoot
+      ? renewRoot(ceremony.root, wantedMs + lifetimeMs(config), door)
+      : ceremony.root;
+  const notAfterMs = Math.min(wantedMs, root.certificate.notAfterMs);
+  const fix = notAfterMs < wantedMs ? parentAdvice(root) : 'raise ca_validity_years to extend it';
+  if (notAfterMs <= door.nowMs) throw new CaError(`cannot renew the CA: ${fix}`);
+  if (newKey === undefined) requireLater(old, notAfterMs, fix);
+  const plan =
+    newKey === undefined
+      ? planRenewal(old, root, { serial, notAfterMs })
+      : planSuccessor(
+          old,
+          root,
+          { ...successorParts(ceremony.whole, newKey, config, door), notAfterMs },
+          parentPointers(ceremony, config),
+        );
+  const parents = isSelfIssued(old) ? [old] : [...files.above, ...(files.alternate ?? [])];
+  const replaced = (each: Certificate): Certificate =>
+    equalBytes(each.der, ceremony.root.certificate.der) ? root.certificate : each;
+  const hasList = !isSelfIssued(old) && (isOwnRoot(root) || files.rootList !== undefined);
   return {
-    ceremony: { ...ceremony, whole: { ...whole, files }, root: next },
-    pem: toPem('CERTIFICATE', der),
+    key: newKey ?? files.issuer.key,
+    certificates: [signed(plan, root), ...parents.map(replaced)],
+    lists:
+      hasList && isSelfIssued(root.certificate)
+        ? [signList({ ...ceremony, root }, door.nowMs)]
+        : [],
   };
 }
 
-/** The next issuing certificate in PEM, plus the new key, if any, sealed for the cluster. */
-export function signIssuer(
-  { whole, root, secret }: Ceremony,
-  config: CaConfig,
-  door: CaDoor,
-  hasNewKey: boolean,
-): { readonly pem: string; readonly key?: string; readonly notAfterMs: number } {
-  const { issuer } = whole.files;
-  const newKey = hasNewKey ? generateCaKey(config.keyType, door.random) : undefined;
-  const key = newKey ?? issuer.key;
-  requireUnrevoked(whole, key.publicKey.spki);
-  // Pending orders may have an earlier notBefore, which a renewed certificate must cover.
-  const startMs = hasNewKey ? door.nowMs - CLOCK_GRACE_MS : issuer.certificate.notBeforeMs;
-  const parts = {
-    serial: positiveSerial(door.random(16)),
-    subject: hasNewKey ? heirName(config, door.nowMs, whole) : issuer.certificate.subject,
-    notBeforeMs: wholeSecond(startMs),
-    notAfterMs: wholeSecond(door.nowMs) + lifetimeMs(config),
-    publicKey: key.publicKey,
-  };
-  const plan = planIntermediate(parts, root, rootAddresses(config));
-  return {
-    pem: toPem('CERTIFICATE', signCertificate(plan, root.key)),
-    ...(newKey && { key: sealKey(secret, newKey) }),
-    notAfterMs: plan.notAfterMs,
-  };
-}
-
-/** Serial numbers of all known issuing certificates of a CA. */
-export function issuerSerials(config: CaConfig, later: readonly LaterFile[]): readonly string[] {
-  const first = loadIfPresent(caPaths(config))?.issuer.certificate;
-  const since = later.flatMap(({ pem }) => certificatesIn(pem)).filter((one) => !isSelfIssued(one));
-  const all = [...(first === undefined ? [] : [first]), ...since];
-  return [...new Set(all.map(({ serial }) => serial))];
-}
-
-/** The root's next CRL in PEM, with these entries added. */
+/** The root's next CRL as DER, with these entries added. */
 export function signList(
-  { whole, root }: Ceremony,
+  { files, root }: Ceremony,
   nowMs: number,
   revoked: readonly RevokedEntry[] = [],
-): string {
-  return toPem(CRL_LABEL, signRootList(root, nowMs, whole.files.rootList, revoked));
+): Uint8Array {
+  return signRootList(root, nowMs, files.rootList, revoked);
+}
+
+/** The name, serial number and validity of an intermediate for a new key. */
+export function successorParts(
+  whole: Succession,
+  { publicKey }: Pick<CaKey, 'publicKey'>,
+  config: CaConfig,
+  { nowMs, random }: CaDoor,
+): CaPlanParts {
+  const taken = generationsOf(whole).map(({ issuer }) => issuer.certificate.subject);
+  return {
+    serial: positiveSerial(random(16)),
+    subject: datedName(taken.at(-1)!, taken, nowMs),
+    notBeforeMs: wholeSecond(nowMs - CLOCK_GRACE_MS),
+    notAfterMs: wholeSecond(nowMs) + lifetimeMs(config),
+    publicKey,
+  };
 }
 
 /**
- * Verifiers find an issuer by name, and a CRL covers all certificates issued under that name (RFC
- * 5280 §5). So every key gets a unique name, even a second key on the same day.
+ * `old` with the date in its common name. Verifiers find an issuer by name, and a CRL covers all
+ * certificates issued under that name (RFC 5280 §5). So every key gets a unique name, even a second
+ * key on the same day.
  */
-function heirName(
-  { organization, commonName }: CaConfig,
+export function datedName(
+  old: Uint8Array,
+  taken: readonly Uint8Array[],
   nowMs: number,
-  { files, heirs }: Succession,
 ): Uint8Array {
-  const taken = [files, ...heirs.map((heir) => heir.files)].map(({ issuer }) => {
-    return toHex(issuer.certificate.subject);
-  });
+  const base = (commonNamesOf(old, 'the name').at(-1) ?? 'CA').replace(DATE_SUFFIX, '');
   const time = new Date(nowMs).toISOString();
   const [ofDay, ofMoment] = [time.slice(0, 10), time.slice(0, 23)].map((stamp) => {
-    const name = `${commonName.slice(0, MAX_NAME_PART - stamp.length - 1)} ${stamp}`;
-    return encodeName({ ...(organization && { organization }), commonName: name });
+    const start = [...base].slice(0, MAX_NAME_PART - stamp.length - 1).join('');
+    return withCommonName(old, `${start} ${stamp}`);
   });
-  return taken.includes(toHex(ofDay!)) ? ofMoment! : ofDay!;
+  return taken.some((name) => equalBytes(name, ofDay!)) ? ofMoment! : ofDay!;
 }
 
-function rootKeyOf(file: string, above: Certificate): CaKey {
-  const key = readKeyFile('root key file', file);
-  if (key === undefined) {
-    const fix = 'put it back temporarily, or pass --root-key FILE';
-    throw new CaError(`the root key was not found at ${file}; ${fix}`);
+export function signed(plan: CertificatePlan, { key }: Pick<Issuer, 'key'>): Certificate {
+  return parseCertificate(signCertificate(plan, key));
+}
+
+const DATE_SUFFIX = / \d{4}-\d\d-\d\d(?:T[\d:.]+)?$/;
+
+/** The old certificate keeps working for clients that trust it, until it expires. */
+function renewRoot(root: Issuer, notAfterMs: number, door: CaDoor): Issuer {
+  const { certificate, key } = root;
+  if (!isSelfIssued(certificate)) {
+    throw new CaError(`${subjectOf(certificate)} is not a root CA; omit --renew-root`);
   }
-  if (belongsTogether(makeIssuer(key, above.der))) return key;
-  throw new CaError(`${file}: this key does not belong to the intermediate CA's issuer`);
+  requireLater(certificate, notAfterMs, 'omit --renew-root');
+  const plan = planRenewal(certificate, root, {
+    serial: positiveSerial(door.random(16)),
+    notAfterMs,
+  });
+  return makeIssuer(key, signCertificate(plan, key));
+}
+
+/** Our own first root follows the configured URLs. For any other, they are in the intermediate. */
+function parentPointers({ whole, files, root }: Ceremony, config: CaConfig): readonly Uint8Array[] {
+  const isFirstRoot = whole.files.above.some(({ spki }) => equalBytes(spki, root.certificate.spki));
+  if (isFirstRoot && isOwnRoot(root)) return pointers(rootAddresses(config));
+  return extensionsOf(files.issuer.certificate, POINTERS);
+}
+
+function parentAdvice({ certificate }: Issuer): string {
+  const fix = isSelfIssued(certificate)
+    ? 'add --renew-root to extend the root certificate too, or use akamu ca new-root'
+    : 'have that renewed first, and install it with akamu ca import';
+  return `its issuer, ${subjectOf(certificate)}, is only valid until ${dayOf(certificate.notAfterMs)}; ${fix}`;
+}
+
+/** Nodes keep the certificate that expires last, so any other would have no effect. */
+function requireLater(old: Certificate, notAfterMs: number, fix: string): void {
+  if (notAfterMs > old.notAfterMs) return;
+  throw new CaError(
+    `the certificate of ${subjectOf(old)} is already valid until ${dayOf(old.notAfterMs)}; ${fix}`,
+  );
 }

@@ -14,7 +14,7 @@ import { generateCaKey } from '../x509/keys.ts';
 import { type OpenedCa, openCa } from './ca.ts';
 import { type CaConfig, CaError } from './config.ts';
 import type { LaterFile } from './maker.ts';
-import { beginCeremony, renewRoot, signIssuer, signList } from './renewal.ts';
+import { renewalFiles, rootListFile } from './testing/ceremony.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);
 const YEAR_MS = 365 * 86_400_000;
@@ -44,9 +44,7 @@ function signed(
   hasNewKey: boolean,
   before: readonly LaterFile[] = [],
 ): LaterFile {
-  const ceremony = beginCeremony(config, config.rootKeyFile, before);
-  const { pem, key } = signIssuer(ceremony, config, at(atMs), hasNewKey);
-  return { atMs, pem, ...(key !== undefined && { key }) };
+  return renewalFiles(config, { ...at(atMs), later: before }, hasNewKey)[0]!;
 }
 
 test('a certificate for the same key takes the place of the old one, also when that has expired', () => {
@@ -59,6 +57,15 @@ test('a certificate for the same key takes the place of the old one, also when t
   assert.is(after.startsMs, before.startsMs, 'orders under way begin earlier than it was signed');
   assert.equal(after.issuer.key.seed(), before.issuer.key.seed());
   assert.throws(() => openCa(config, at(NOW_MS + 2.5 * YEAR_MS)), /the certificate expired/);
+});
+
+test('a CA whose later key has expired still opens, so that the key can be renewed', () => {
+  const config = made('expired');
+  const later = [signed(config, NOW_MS, true)];
+  const door = { ...at(NOW_MS + 3 * YEAR_MS), later };
+  assert.ok(openCa(config, door).heirs[0]!.expiresMs < door.nowMs);
+  const renewed = openCa(config, { ...door, later: [...later, ...renewalFiles(config, door)] });
+  assert.ok(renewed.heirs[0]!.expiresMs > door.nowMs);
 });
 
 test('a new key makes a CA of its own below the same root, and every node can open it', () => {
@@ -106,13 +113,7 @@ test('a root that would end first gets a new certificate for its key, and the ol
   const config = made('root');
   const atMs = NOW_MS + 3.5 * YEAR_MS;
   const before = openCa(config, at(NOW_MS));
-  const begun = beginCeremony(config, config.rootKeyFile, []);
-  const { ceremony, pem } = renewRoot(begun, config, at(atMs));
-  const next = signIssuer(ceremony, config, at(atMs), false);
-  const later = [
-    { atMs, pem: next.pem },
-    { atMs, pem: pem! },
-  ];
+  const later = renewalFiles(config, at(atMs));
   const after = openCa(config, { ...at(atMs), later });
   assert.ok(after.rootExpiresMs > after.expiresMs && after.expiresMs > before.rootExpiresMs);
   assert.equal(after.doubts(atMs), []);
@@ -121,14 +122,15 @@ test('a root that would end first gets a new certificate for its key, and the ol
     assert.ok(issuing.verify(new X509Certificate(rootPem!).publicKey));
     assert.ok(issuing.checkIssued(new X509Certificate(rootPem!)));
   }
-  assert.is(renewRoot(begun, config, at(NOW_MS)).pem, undefined, 'not while it lasts');
+  const early = openCa(config, { ...at(NOW_MS), later: renewalFiles(config, at(NOW_MS)) });
+  assert.is(early.rootPem, before.rootPem, 'not while it lasts');
 });
 
 test('what another root has signed, or nobody, counts for nothing', () => {
   const [own, other] = [made('own'), made('other')];
   const foreign = [signed(other, NOW_MS, false), signed(other, NOW_MS, true)];
-  const list = signList(beginCeremony(other, other.rootKeyFile, []), NOW_MS + 5000);
-  const later = [...foreign, { atMs: NOW_MS, pem: list }, { atMs: NOW_MS, pem: 'nothing' }];
+  const list = rootListFile(other, at(NOW_MS + 5000));
+  const later = [...foreign, list, { atMs: NOW_MS, pem: 'nothing' }];
   const plain = (ca: OpenedCa) => [ca.chainPem, ca.rootList?.number, ca.heirs.length];
   assert.equal(plain(openCa(own, { ...at(NOW_MS), later })), plain(openCa(own, at(NOW_MS))));
 });
@@ -136,15 +138,13 @@ test('what another root has signed, or nobody, counts for nothing', () => {
 test('a certificate that was revoked below a root stays on its list, once, whoever signs the next', () => {
   const config = made('listed');
   const entry = { serial: '0abc', atMs: NOW_MS, reason: 2 };
-  const begun = beginCeremony(config, config.rootKeyFile, []);
-  const first = { atMs: NOW_MS + 5000, pem: signList(begun, NOW_MS + 5000, [entry]) };
+  const first = rootListFile(config, at(NOW_MS + 5000), [entry]);
   // On a host whose server does not run nobody knows of the first one.
-  const second = { atMs: NOW_MS + 9000, pem: signList(begun, NOW_MS + 9000) };
+  const second = rootListFile(config, at(NOW_MS + 9000));
   const listed = (later: readonly LaterFile[]) =>
     openCa(config, { ...at(NOW_MS + 9000), later }).rootList?.revoked;
   assert.equal(listed([first, second]), [entry]);
-  const again = beginCeremony(config, config.rootKeyFile, [first, second]);
-  const third = { atMs: NOW_MS + 9500, pem: signList(again, NOW_MS + 9500, [entry]) };
+  const third = rootListFile(config, { ...at(NOW_MS + 9500), later: [first, second] }, [entry]);
   assert.equal(listed([first, second, third]), [entry]);
 });
 
@@ -162,7 +162,7 @@ test('without the key of the root nothing is signed, and the message helps', () 
   const config = made('safe');
   const refuses = (file: string, pattern: RegExp): void => {
     assert.throws(
-      () => beginCeremony(config, file, []),
+      () => renewalFiles({ ...config, rootKeyFile: file }, at(NOW_MS)),
       (error: unknown) => error instanceof CaError && pattern.test(error.message),
     );
   };

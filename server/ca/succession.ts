@@ -1,23 +1,26 @@
 // The state of a CA after renewals: its files plus everything signed for it later. A new
 // certificate for the same key, including the root's, replaces the old one. A new key creates a
-// successor ("heir"): a separate CA with its own CRLs under the same root. The first key is kept,
-// because it signs the CRLs for older certificates.
-// Invariant: anything not signed by the parent certificate is ignored.
+// successor ("heir"): a separate CA with its own CRLs and chain. The first key is kept, because it
+// signs the CRLs for older certificates.
+// Invariant: only what the parent signed, or a chain record names (chain-record.ts), has any effect.
 
 import { activationMs } from '../../core/ca/rollover.ts';
 import { equalBytes, toHex } from '../../core/lib/bytes.ts';
+import { toPem } from '../../io/files/pem.ts';
 import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import type { Certificate } from '../x509/certificate.ts';
+import type { RevocationList } from '../x509/crl-reader.ts';
 import { type Issuer, makeIssuer } from '../x509/issuer.ts';
 import { attempt } from '../x509/refusal.ts';
 import type { Signer } from '../x509/signer.ts';
-import { isSelfIssued, isSignedBy } from './chain.ts';
-import { chainDoubts, type Doubt } from './chain-doubts.ts';
+import { chainsAbove, isSelfIssued, isSignedBy, listSignerOf } from './chain.ts';
+import { chainDoubts } from './chain-doubts.ts';
+import { chainRecordsIn, type StoredChain } from './chain-record.ts';
 import { belongsTogether, certificatesIn } from './checks.ts';
 import { firstSecret } from './cluster-secret-file.ts';
 import type { CaFiles, LaterFile, Replacement } from './maker.ts';
 import { withRevocations } from './revoked-key.ts';
-import { isNextList, rootListIn } from './root-list.ts';
+import { CRL_LABEL, isNextList, rootListIn } from './root-list.ts';
 import { unsealKey } from './sealed-key.ts';
 
 export interface Heir {
@@ -48,38 +51,106 @@ export function succession(
   later: readonly LaterFile[],
   keys: SuccessorKeys = {},
 ): Succession {
-  return withRevocations(applyAll(files, later, keys), files, later);
+  return withRevocations(withLater(files, later, keys), files, later);
 }
 
-function applyAll(files: CaFiles, later: readonly LaterFile[], keys: SuccessorKeys): Succession {
+function withLater(files: CaFiles, later: readonly LaterFile[], keys: SuccessorKeys): Succession {
   const sorted = [...later].sort((a, b) => a.atMs - b.atMs || (a.pem < b.pem ? -1 : 1));
-  const { files: last, heirs } = sorted.reduce(
-    (before: Succession, each) => {
-      const reading = attempt('it', () => succeed(before, each, keys));
-      return reading.ok ? reading.value : before;
-    },
-    { files, heirs: [] },
+  const plain = applyAll({ files, heirs: [] }, sorted, (before, each) =>
+    succeed(before, each, keys),
   );
-  if (last === files) return { files, heirs };
-  const { issuer, above } = last;
-  const doubts = (nowMs: number): readonly Doubt[] => {
-    return chainDoubts([issuer.certificate, ...above], nowMs);
-  };
-  const withRoot = heirs.map((heir) => ({ ...heir, files: { ...heir.files, above } }));
-  return { files: { ...last, doubts }, heirs: withRoot };
+  const { above } = plain.files;
+  const withRoot = plain.heirs.map((heir) => ({ ...heir, files: { ...heir.files, above } }));
+  const records = chainRecordsIn(sorted);
+  const whole = applyAll({ ...plain, heirs: withRoot }, records, (before, each) =>
+    withChain(before, each, keys),
+  );
+  // Only replaced files add a plain successor after a chain record.
+  const lastMs = activationMs(records.at(-1)?.atMs ?? 0);
+  const isLate = ({ tag }: Heir): boolean =>
+    plain.heirs.some((heir) => heir.tag === tag && heir.sinceMs > lastMs);
+  const heirs = whole.heirs.toSorted((a, b) => Number(isLate(a)) - Number(isLate(b)));
+  const pems = [
+    ...(files.rootList ? [toPem(CRL_LABEL, files.rootList.der)] : []),
+    ...sorted.map(({ pem }) => pem),
+  ];
+  return mapFiles({ ...whole, heirs }, (each) => {
+    const chain = [each.issuer.certificate, ...each.above];
+    const doubts = each === files ? files.doubts : undefined;
+    const signer = listSignerOf(each);
+    return {
+      ...each,
+      rootList: signer === undefined ? each.rootList : latestList(pems, signer),
+      doubts: doubts ?? ((nowMs) => chainDoubts(chain, nowMs)),
+    };
+  });
 }
 
-/** Throws Refusal or DerError if the file is malformed, since any node can add one. */
+/** Every key of a CA with its certificates, oldest first. */
+export function generationsOf({ files, heirs }: Succession): readonly CaFiles[] {
+  return [files, ...heirs.map((heir) => heir.files)];
+}
+
+/** The newest key, which may not issue yet. */
+export function latestOf(whole: Succession): CaFiles {
+  return generationsOf(whole).at(-1)!;
+}
+
+export function tagOf(keyId: Uint8Array): string {
+  return toHex(keyId).slice(0, 8);
+}
+
+/** Skips whatever is malformed, since any node can add a file. */
+function applyAll<T>(
+  start: Succession,
+  items: readonly T[],
+  apply: (before: Succession, item: T) => Succession,
+): Succession {
+  return items.reduce((before, item) => {
+    const reading = attempt('it', () => apply(before, item));
+    return reading.ok ? reading.value : before;
+  }, start);
+}
+
+function mapFiles({ files, heirs }: Succession, map: (each: CaFiles) => CaFiles): Succession {
+  return { files: map(files), heirs: heirs.map((heir) => ({ ...heir, files: map(heir.files) })) };
+}
+
+function latestList(pems: readonly string[], root: Certificate): RevocationList | undefined {
+  const lists = pems.flatMap((pem) => rootListIn(pem, root) ?? []);
+  return lists.reduce((best, list) => (isNextList(list, best) ? list : best), lists[0]);
+}
+
+/** Applies a chain record. It yields to a certificate for the same key that expires later. */
+function withChain(before: Succession, record: StoredChain, keys: SuccessorKeys): Succession {
+  const [certificate, ...parents] = record.certificates;
+  const filesFor = (key: Signer): CaFiles => {
+    return { issuer: makeIssuer(key, certificate.der), ...chainsAbove(certificate, parents) };
+  };
+  const old = generationsOf(before).find(({ issuer }) =>
+    equalBytes(issuer.certificate.spki, certificate.spki),
+  );
+  if (old !== undefined) {
+    if (certificate.notAfterMs < old.issuer.certificate.notAfterMs) return before;
+    return mapFiles(before, (each) => (each === old ? filesFor(old.issuer.key) : each));
+  }
+  const key = keyFor(certificate, record, before.files.issuer.key, keys);
+  return key ? withHeir(before, filesFor(key), activationMs(record.atMs, record.delayMs)) : before;
+}
+
+function withHeir(before: Succession, files: CaFiles, sinceMs: number): Succession {
+  return {
+    ...before,
+    heirs: [...before.heirs, { tag: tagOf(files.issuer.keyId), sinceMs, files }],
+  };
+}
+
+/** Applies a plain certificate, as earlier releases do. Throws Refusal or DerError. */
 function succeed(before: Succession, later: LaterFile, keys: SuccessorKeys): Succession {
   const { files, heirs } = before;
   const top = files.above.at(-1);
-  if (top === undefined) return before;
   const [certificate] = certificatesIn(later.pem);
-  if (certificate === undefined) {
-    const list = rootListIn(later.pem, top);
-    const isNext = list !== undefined && isNextList(list, files.rootList);
-    return isNext ? { files: { ...files, rootList: list }, heirs } : before;
-  }
+  if (top === undefined || certificate === undefined) return before;
   if (isSelfIssued(certificate)) {
     const isNext = isSignedBy(certificate, top) && certificate.notAfterMs > top.notAfterMs;
     const above = [...files.above.slice(0, -1), certificate];
@@ -98,9 +169,7 @@ function succeed(before: Succession, later: LaterFile, keys: SuccessorKeys): Suc
   const key = keyFor(certificate, later, files.issuer.key, keys);
   if (key === undefined) return before;
   const issuer = makeIssuer(key, certificate.der);
-  const tag = toHex(issuer.keyId).slice(0, 8);
-  const heir = { tag, sinceMs: activationMs(later.atMs), files: { issuer, above: files.above } };
-  return { files, heirs: [...heirs, heir] };
+  return withHeir(before, { issuer, above: files.above }, activationMs(later.atMs));
 }
 
 /** The issuer with a new certificate for the same key. The later expiry wins. */
@@ -112,7 +181,7 @@ function renewal(issuer: Issuer, certificate: Certificate): Issuer | undefined {
 
 function keyFor(
   certificate: Certificate,
-  { key: sealed }: LaterFile,
+  { key: sealed }: Pick<LaterFile, 'key'>,
   first: Signer,
   { secret, own }: SuccessorKeys,
 ): Signer | undefined {

@@ -1,124 +1,92 @@
-// `akamu ca renew` and `akamu ca root-list`: signs locally with the root key and sends the result
-// to the running server, which replicates it to the other nodes.
-// Invariant: the root key never leaves this process.
+// The commands that sign with the root key: `akamu ca renew`, `ca root-list` and `ca new-root`, and
+// `ca switch-root`, which completes the last.
+// Invariant: a root key never leaves this process.
 
-import { randomBytes } from 'node:crypto';
 import { equalBytes } from '../../core/lib/bytes.ts';
-import type { CaConfig, Config } from '../../io/config/index.ts';
 import { toPem } from '../../io/files/pem.ts';
 import { dayOf } from '../../io/printable.ts';
-import { readCertFile } from '../ca/checks.ts';
-import { CaError, caPaths, type CaConfig as PlainCaConfig } from '../ca/config.ts';
-import { replaceFile } from '../ca/durable-files.ts';
-import type { LaterFile } from '../ca/maker.ts';
-import {
-  beginCeremony,
-  type Ceremony,
-  issuerSerials,
-  renewRoot,
-  signIssuer,
-  signList,
-} from '../ca/renewal.ts';
-import { implausible } from '../host/build-date.ts';
-import { plainConfig } from '../node/authorities.ts';
-import type { Issuer } from '../x509/issuer.ts';
-import { isInMemory } from '../x509/keys.ts';
-import { AdminFailure, askAdmin } from './admin-client.ts';
+import { saveCertificates } from '../ca/cert-file.ts';
+import { isSignedBy } from '../ca/chain.ts';
+import { certificatesIn, readCertFile } from '../ca/checks.ts';
+import { CaError, caPaths } from '../ca/config.ts';
+import { loadIfPresent } from '../ca/files.ts';
+import type { CaFiles } from '../ca/maker.ts';
+import { newRoot, requireSwitched, switchRoot } from '../ca/new-root.ts';
+import { beginCeremony, type Ceremony, renew, signList } from '../ca/renewal.ts';
+import { CRL_LABEL } from '../ca/root-list.ts';
+import { generationsOf, latestOf } from '../ca/succession.ts';
+import { fingerprint } from '../node/authorities.ts';
+import { type Certificate, isSelfIssued, subjectOf } from '../x509/certificate.ts';
+import type { Signer } from '../x509/signer.ts';
 import { reasonOf, serialOf } from './ca-commands.ts';
+import {
+  type CaSession,
+  type Installed,
+  install,
+  installedText,
+  keyAt,
+  newIntermediateKey,
+  openSession,
+  paragraphs,
+  publish,
+  withCa,
+} from './ca-session.ts';
 import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
-import { SERIAL_DIGITS } from './found.ts';
-import { hostSecret } from './host-key.ts';
-import { read, show, withConfig } from './server-command.ts';
+import { misused, SERIAL_DIGITS } from './found.ts';
+import { show } from './server-command.ts';
 
-interface Renewed {
-  readonly ca: string;
-  /** Unix ms. */
-  readonly notAfterMs: number;
-  readonly hasNewKey: boolean;
+interface Renewed extends Installed {
   /** Set if the root was renewed too: when its previous certificate expires. */
   readonly rootUntilMs?: number;
-  /** The file that it was written to, if no server is running. */
-  readonly file?: string;
 }
 
-/** Signs the next issuing certificate, and renews the root too if it would expire first. */
+/** Signs the next intermediate certificate, and renews the root too if that is due. */
 export function renewCa(values: OptionValues, context: Context): Promise<ExitCode> {
-  return withCa('akamu ca renew', values, context, async (setting) => {
-    const { config, ca, isDown } = setting;
-    const hasNewKey = values.has('new-key');
-    const door = { nowMs: Date.now(), random: (length: number) => randomBytes(length) };
-    const clock = implausible(door.nowMs);
-    if (clock !== undefined) throw new AdminFailure(`${clock}; correct the clock and try again`);
-    const plain = plainConfig(config, ca);
-    if (hasNewKey) requireHeirs(plain, isDown);
-    const endsMs = setting.ceremony.root.certificate.notAfterMs;
-    const { ceremony, pem: root } = renewRoot(setting.ceremony, plain, door);
-    const { pem, key, notAfterMs } = signIssuer(ceremony, plain, door, hasNewKey);
-    const list = signList(ceremony, door.nowMs);
-    const isRoot = root !== undefined;
-    const renewed = { ca: ca.id, notAfterMs, hasNewKey, ...(isRoot && { rootUntilMs: endsMs }) };
-    const { rootCert } = caPaths(plain);
-    if (isRoot && hasKeyOf(rootCert, ceremony.root)) replaceFile(rootCert, root);
-    if (isDown) {
-      const file = writeFiles(plain, ceremony, pem, list);
-      show<Renewed>(values, context, { ...renewed, file }, renewedText);
-      return;
-    }
-    if (isRoot) await hand(config, ca, { pem: root });
-    await hand(config, ca, { pem, ...(key !== undefined && { key }) });
-    await hand(config, ca, { pem: list });
-    show<Renewed>(values, context, renewed, renewedText);
+  return withCa('akamu ca renew', values, context, async (command) => {
+    const session = await openSession(command);
+    const newKey = values.has('new-key') ? newIntermediateKey(session) : undefined;
+    const ceremony = ceremonyOf(session);
+    const renewsRoot = values.has('renew-root');
+    const proposal = renew(ceremony, session.ca, session.door, { newKey, renewsRoot });
+    const installed = await install(session, proposal);
+    const old = ceremony.root.certificate;
+    const root = proposal.certificates.find((each) => {
+      return (
+        equalBytes(each.spki, old.spki) && each.notAfterMs > old.notAfterMs && isSelfIssued(each)
+      );
+    });
+    show<Renewed>(
+      values,
+      context,
+      { ...installed, ...(root && { rootUntilMs: old.notAfterMs }) },
+      renewedText,
+    );
+    if (root !== undefined && !values.has('output')) updateRootFile(session, root);
+    if (installed.notAfterMs !== old.notAfterMs) return;
+    const fix = isSelfIssued(old) ? '; --renew-root would extend both' : '';
+    context.tell(paragraphs(`note: it expires together with its issuer, ${subjectOf(old)}${fix}`));
   });
-}
-
-/** Several CAs may share a folder, so the root file there may belong to another one. */
-function hasKeyOf(rootCert: string, { certificate }: Issuer): boolean {
-  const there = readCertFile('root certificate file', rootCert)?.certificates ?? [];
-  return there.some(({ spki }) => equalBytes(spki, certificate.spki));
-}
-
-/** A new key has its own CRL, which must be served somewhere. */
-function requireHeirs({ crlUrl, heirAddresses }: PlainCaConfig, isDown: boolean): void {
-  if (isDown) {
-    throw new AdminFailure('--new-key needs a running server; start it first');
-  }
-  if (crlUrl === undefined || heirAddresses?.('').crlUrl !== undefined) return;
-  throw new AdminFailure(
-    'crl_url points to another server, which would need a second CRL for the new key; omit ' +
-      '--new-key, or serve that URL from Akamu (see docs/revocation.md)',
-  );
-}
-
-/** Writes the new certificate where the next start will find it, and returns the path. */
-function writeFiles(plain: PlainCaConfig, ceremony: Ceremony, pem: string, list: string): string {
-  const { cert, key } = caPaths(plain);
-  const { issuer, above } = ceremony.whole.files;
-  const kept = key === cert && isInMemory(issuer.key) ? issuer.key.toPem() : '';
-  const rest = above.map(({ der }) => toPem('CERTIFICATE', der));
-  replaceFile(cert, [kept, pem, ...rest, list].join(''));
-  return cert;
 }
 
 /** Signs the root's next CRL. */
 export function renewRootList(values: OptionValues, context: Context): Promise<ExitCode> {
-  const command = 'akamu ca root-list';
-  return withCa(command, values, context, async ({ config, ca, ceremony, isDown, issuers }) => {
-    if (isDown) throw new AdminFailure('publishing the CRL needs a running server; start it first');
-    const text = textOption(values, 'revoke');
-    const given = text === undefined ? undefined : serialOf(text);
-    if (text !== undefined && given === undefined) {
-      throw new AdminFailure(
-        '--revoke must be a hex serial number, as printed by openssl x509 -serial',
-      );
+  return withCa('akamu ca root-list', values, context, async (command) => {
+    const session = await openSession(command);
+    const { ca, whole, door } = session;
+    if (session.later === undefined) {
+      throw new CaError('publishing the CRL needs a running server; start it first');
     }
-    const isPart = (given?.length ?? 0) >= SERIAL_DIGITS;
-    const serial = (isPart ? issuers.find((each) => each.startsWith(given!)) : undefined) ?? given;
+    const ceremony = ceremonyOf(session, generationsOf(whole));
+    if (isSelfIssued(ceremony.files.issuer.certificate)) {
+      throw new CaError('this CA is its own root, so it has no root CRL; use akamu revoke');
+    }
+    const issuers = serialsUnder(session, ceremony);
+    const serial = serialIn(values, issuers);
     const reason = reasonOf(textOption(values, 'reason') ?? 'cACompromise');
-    if (typeof reason === 'string') throw new AdminFailure(reason);
-    const nowMs = Date.now();
-    const revoked = serial === undefined ? [] : [{ serial, atMs: nowMs, reason }];
-    await hand(config, ca, { pem: signList(ceremony, nowMs, revoked) });
-    const before = ceremony.whole.files.rootList?.revoked ?? [];
+    if (typeof reason === 'string') throw new CaError(reason);
+    const revoked = serial === undefined ? [] : [{ serial, atMs: door.nowMs, reason }];
+    await publish(session, [{ pem: toPem(CRL_LABEL, signList(ceremony, door.nowMs, revoked)) }]);
+    const before = ceremony.files.rootList?.revoked ?? [];
     const serials = [...new Set([...before, ...revoked].map((entry) => entry.serial))];
     show(values, context, { ca: ca.id, revoked: serials }, (answer) => {
       const what = answer.revoked.length === 0 ? 'none' : answer.revoked.join(', ');
@@ -133,72 +101,114 @@ export function renewRootList(values: OptionValues, context: Context): Promise<E
   });
 }
 
-interface Setting {
-  readonly config: Config;
-  readonly ca: CaConfig;
-  readonly ceremony: Ceremony;
-  /** True if no server is running. */
-  readonly isDown: boolean;
-  /** Serial numbers of the CA's known issuing certificates. */
-  readonly issuers: readonly string[];
-}
-
-function withCa(
-  command: string,
-  values: OptionValues,
-  context: Context,
-  run: (setting: Setting) => Promise<void>,
-): Promise<ExitCode> {
-  return withConfig(command, values, context, async (config) => {
-    const id = textOption(values, 'ca');
-    const ca = config.ca.find((each) => (id === undefined ? each.isDefault : each.id === id));
-    if (ca === undefined) throw new AdminFailure(`no CA with the ID "${id}" in the config file`);
-    const later = await laterFiles(config, ca);
-    try {
-      const rootKeyFile = textOption(values, 'root-key') ?? ca.rootKeyFile;
-      const plain = plainConfig(config, ca);
-      const ceremony = beginCeremony(plain, rootKeyFile, later ?? [], hostSecret(config));
-      const issuers = issuerSerials(plain, later ?? []);
-      await run({ config, ca, ceremony, isDown: later === undefined, issuers });
-    } catch (error) {
-      if (error instanceof CaError) throw new AdminFailure(error.message);
-      throw error;
-    }
+/** Creates a root that the current one cross-signs, and an intermediate under it. */
+export async function createRoot(values: OptionValues, context: Context): Promise<ExitCode> {
+  const location = textOption(values, 'new-root-key');
+  if (location === undefined) {
+    return misused(
+      context,
+      'akamu ca new-root: say where to keep the new key with --new-root-key FILE',
+    );
+  }
+  return withCa('akamu ca new-root', values, context, async (command) => {
+    const session = await openSession(command);
+    requireSwitched(latestOf(session.whole));
+    const key = newIntermediateKey(session);
+    const ceremony = ceremonyOf(session);
+    const rootKey = newRootKey(session, location);
+    const proposal = newRoot(ceremony, session.ca, session.door, { rootKey, key });
+    const installed = await install(session, proposal);
+    const root = proposal.certificates.at(-1)!;
+    const rootPem = toPem('CERTIFICATE', root.der);
+    const answer = { ...installed, rootSha256: fingerprint(rootPem), rootPem };
+    const next = proposal.changesRoot
+      ? 'the old root has expired, so clients must install this one now'
+      : 'next: install it on every client, then run akamu ca switch-root';
+    if (values.has('json')) return show(values, context, answer, () => '');
+    context.print(rootPem);
+    const about = `the new root is ${subjectOf(root)}; all roots are served at /ca/roots`;
+    context.tell(installedText(installed) + paragraphs(about, next));
   });
 }
 
-/** Previously signed certificates and CRLs; undefined if no server is running. */
-async function laterFiles(config: Config, { id }: CaConfig): Promise<LaterFile[] | undefined> {
+/** Swaps the default and the alternate chain. */
+export function changeRoot(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withCa('akamu ca switch-root', values, context, async (command) => {
+    const session = await openSession(command);
+    if (session.later === undefined)
+      throw new CaError('this needs a running server; start it first');
+    const files = latestOf(session.whole);
+    const proposal = switchRoot(files, values.has('back'));
+    const changed = files.above.some((each, at) => each !== proposal.certificates[at + 1]);
+    if (changed) await install(session, proposal);
+    const root = subjectOf((changed ? files.alternate! : files.above).at(-1)!);
+    show(values, context, { ca: session.ca.id, root, changed }, (answer) => {
+      return paragraphs(
+        `the default chain of CA ${answer.ca} leads to ${answer.root}${changed ? '' : ' (no change)'}`,
+      );
+    });
+  });
+}
+
+function ceremonyOf({ ca, whole, values }: CaSession, candidates?: readonly CaFiles[]): Ceremony {
+  return beginCeremony(
+    ca,
+    whole,
+    textOption(values, 'root-key') ?? caPaths(ca).rootKey,
+    candidates,
+  );
+}
+
+/** Uses the key at `location` if there is one, so that a failed run can be repeated. */
+function newRootKey(session: CaSession, location: string): Signer {
+  const key = keyAt(session, '--new-root-key', location);
+  const used = generationsOf(session.whole).flatMap(({ issuer, above, alternate = [] }) => {
+    return [issuer.certificate, ...above, ...alternate];
+  });
+  if (used.every(({ spki }) => !equalBytes(spki, key.publicKey.spki))) return key;
+  throw new CaError('--new-root-key names a key that this CA already uses; give a new file name');
+}
+
+/** The nodes have the root from the database, so a file that cannot be updated is only a warning. */
+function updateRootFile({ ca, context }: CaSession, root: Certificate): void {
+  const { rootCert } = caPaths(ca);
   try {
-    const answer = await askAdmin(config, 'GET', `/admin/ca/${encodeURIComponent(id)}/files`);
-    return read<{ files: LaterFile[] }>(answer, 'files').files;
+    const file = readCertFile('root certificate file', rootCert);
+    // Several CAs may share a folder, so the file may belong to another one.
+    const old = file?.certificates.find(
+      (each) => isSelfIssued(each) && equalBytes(each.spki, root.spki),
+    );
+    if (file === undefined || old === undefined) return;
+    const pem = file.pem.replace(toPem('CERTIFICATE', old.der), toPem('CERTIFICATE', root.der));
+    saveCertificates(rootCert, pem, 'download the renewed root from /ca/root instead');
   } catch (error) {
-    if (error instanceof AdminFailure && error.isDown) return undefined;
-    throw error;
+    if (!(error instanceof CaError)) throw error;
+    context.tell(`warning: ${error.message}\n`);
   }
 }
 
-async function hand(
-  config: Config,
-  { id }: CaConfig,
-  file: { readonly pem: string; readonly key?: string },
-): Promise<void> {
-  read(await askAdmin(config, 'POST', `/admin/ca/${encodeURIComponent(id)}/files`, file), 'file');
+/** The serial numbers of all known certificates that this root has issued for the CA. */
+function serialsUnder({ ca, later = [] }: CaSession, { root }: Ceremony): readonly string[] {
+  const first = loadIfPresent(caPaths(ca))!.issuer.certificate;
+  const all = [first, ...later.flatMap(({ pem }) => certificatesIn(pem))];
+  const issued = all.filter((each) => !isSelfIssued(each) && isSignedBy(each, root.certificate));
+  return [...new Set(issued.map(({ serial }) => serial))];
 }
 
-function renewedText({ ca, notAfterMs, hasNewKey, rootUntilMs, file }: Renewed): string {
-  const what =
-    `${hasNewKey ? 'a new key and ' : ''}a new intermediate certificate, valid until ` +
-    `${dayOf(notAfterMs)}`;
-  const when = hasNewKey ? 'in two minutes' : 'shortly';
-  const next =
-    file === undefined
-      ? `all nodes will start using it ${when}`
-      : `saved to ${file}: start the server, and copy the file to the other nodes`;
-  const lines = [`CA ${ca} has ${what}; ${next}`];
-  if (rootUntilMs !== undefined) {
-    const by = `by ${dayOf(rootUntilMs)}`;
-    lines.push(`the root certificate was renewed too: clients must install it from /ca/root ${by}`);
+/** The value of --revoke, completed if it is the start of one of `known`. */
+function serialIn(values: OptionValues, known: readonly string[]): string | undefined {
+  const text = textOption(values, 'revoke');
+  if (text === undefined) return undefined;
+  const given = serialOf(text);
+  if (given === undefined) {
+    throw new CaError('--revoke must be a hex serial number, as printed by openssl x509 -serial');
   }
-  return `${lines.join('\n')}\n`;
+  return known.find((each) => given.length >= SERIAL_DIGITS && each.startsWith(given)) ?? given;
+}
+
+function renewedText(renewed: Renewed): string {
+  const { rootUntilMs } = renewed;
+  if (rootUntilMs === undefined) return installedText(renewed);
+  const by = `clients must install it from /ca/root by ${dayOf(rootUntilMs)}`;
+  return installedText(renewed) + paragraphs(`the root certificate was renewed too: ${by}`);
 }

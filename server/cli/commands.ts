@@ -4,8 +4,9 @@
 
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
 import { deactivateAccount, revokeCertificate, revokeKey } from './ca-commands.ts';
+import { ROLLOVER_COMMANDS } from './ca-table.ts';
 import { showStatus } from './cluster-status.ts';
-import { type Command, later, type Option } from './command.ts';
+import { type Command, later } from './command.ts';
 import { printCompletion } from './completion.ts';
 import { FOUND_COMMANDS } from './found-table.ts';
 import { LOG_COMMANDS } from './log-commands.ts';
@@ -18,15 +19,6 @@ import { CLUSTER_SETUP_COMMANDS, INIT_COMMAND, SERVICE_COMMAND } from './setup-t
 import { SHELLS } from './shells.ts';
 import { startServer } from './start-server.ts';
 import { CA_SHOW_COMMAND, STATUS_COMMAND } from './status-table.ts';
-
-const ROOT_OPTIONS: readonly Option[] = [
-  { name: 'ca', value: 'ID', doc: 'ID of the [[ca]] to use. Default: the default CA.' },
-  {
-    name: 'root-key',
-    value: 'FILE',
-    doc: 'Root CA private key. Default: the root_key_file setting.',
-  },
-];
 
 export const COMMANDS: readonly Command[] = [
   {
@@ -186,51 +178,7 @@ export const COMMANDS: readonly Command[] = [
     run: handOverReply,
   },
   CA_SHOW_COMMAND,
-  {
-    words: ['ca', 'renew'],
-    summary: 'Renew the intermediate CA certificate without downtime.',
-    details: [
-      'Signs a new intermediate certificate with the root key and uploads it to the running',
-      'server, which replicates it to the other nodes. The root key never leaves this process.',
-      'Existing certificates stay valid. If the server is not running, the local certificate file',
-      'is updated instead.',
-    ],
-    options: [
-      SERVER_CONFIG,
-      ...ROOT_OPTIONS,
-      {
-        name: 'new-key',
-        doc: 'Also generate a new intermediate key. The CRL for the old key is still published.',
-      },
-      JSON_OPTION,
-    ],
-    run: later(async () => (await import('./ca-renewal.ts')).renewCa),
-  },
-  {
-    words: ['ca', 'root-list'],
-    summary: 'Sign a new CRL for the root CA.',
-    details: [
-      'The root CRL lists revoked intermediate certificates only; to revoke a leaf certificate,',
-      'use `akamu revoke`. The root key never leaves this process. All nodes serve the new CRL.',
-    ],
-    options: [
-      SERVER_CONFIG,
-      ...ROOT_OPTIONS,
-      {
-        name: 'revoke',
-        value: 'SERIAL',
-        doc: 'Revoke the intermediate certificate with this serial number (hex).',
-      },
-      {
-        name: 'reason',
-        value: 'REASON',
-        choices: Object.keys(REVOCATION_REASONS),
-        doc: 'Revocation reason, as for `akamu revoke`. Default: cACompromise.',
-      },
-      { name: 'json', doc: 'Print the revoked serial numbers as JSON.' },
-    ],
-    run: later(async () => (await import('./ca-renewal.ts')).renewRootList),
-  },
+  ...ROLLOVER_COMMANDS,
   ...LOG_COMMANDS,
   ...CLUSTER_SETUP_COMMANDS,
   {

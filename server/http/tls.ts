@@ -193,7 +193,7 @@ function inOrder({ cert, key }: TlsIdentity): TlsIdentity {
 
 /**
  * Yields certificates from this CA. Issues a new one after two thirds of the lifetime, after the
- * clock was set back, after a revocation or recall, and when the CA switches to a new key.
+ * clock was set back, after a revocation or recall, and when the CA's chain changes.
  */
 function fromCa(
   baseUrls: readonly string[],
@@ -202,14 +202,14 @@ function fromCa(
   issued: (own: OwnCertificate) => void,
 ): IdentitySource {
   let [beginsMs, renewAtMs] = [0, 0];
-  let issuer: string | undefined;
+  let chainPem: string | undefined;
   return (nowMs, isWithdrawn = false) => {
     const authority = issuing();
-    const isCurrent = issuer === authority.id && beginsMs <= nowMs && nowMs < renewAtMs;
+    const isCurrent = chainPem === authority.chainPem && beginsMs <= nowMs && nowMs < renewAtMs;
     if (isCurrent && !isWithdrawn) return undefined;
-    if (authority.revocation !== undefined) {
-      const isStarting = issuer === undefined;
-      issuer ??= authority.id;
+    if (authority.revocation !== undefined || authority.expiresMs <= nowMs) {
+      const isStarting = chainPem === undefined;
+      chainPem ??= authority.chainPem;
       return isStarting ? placeholderIdentity(nowMs) : undefined;
     }
     const identity = usable(
@@ -220,7 +220,7 @@ function fromCa(
     const { validFrom, validTo } = new X509Certificate(identity.cert);
     const endsMs = Date.parse(validTo);
     beginsMs = Date.parse(validFrom);
-    issuer = authority.id;
+    chainPem = authority.chainPem;
     // If it expires with the CA, renewing would not extend it.
     renewAtMs = endsMs < authority.expiresMs ? beginsMs + ((endsMs - beginsMs) * 2) / 3 : endsMs;
     return identity;

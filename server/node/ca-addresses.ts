@@ -34,10 +34,14 @@ export function heirAddresses(
   config: Config,
   { crlUrl }: CaConfig,
   id: string,
-): Pick<CaAddresses, 'crlUrl' | 'issuerUrl'> {
+): Pick<CaAddresses, 'crlUrl' | 'issuerUrl' | 'rootCrlUrl'> {
   const base = baseOf(crlUrl) ?? listenerOf(config);
   if (base === undefined) return {};
-  return { crlUrl: caUrl(base, 'crl-of', id), issuerUrl: caUrl(base, 'issuer-of', id) };
+  return {
+    crlUrl: caUrl(base, 'crl-of', id),
+    issuerUrl: caUrl(base, 'issuer-of', id),
+    rootCrlUrl: caUrl(base, 'root-crl-of', id),
+  };
 }
 
 /** A server that serves `/ca/crl` also serves the rest of `/ca/`. */

@@ -96,13 +96,13 @@ function caPolicies(
 ): [CaPolicy, ...CaPolicy[]] {
   const all = defaultFirst(config.ca).flatMap((ca) => {
     const first = authorities.get(ca.id)!;
-    return issuingFirst(first, nowMs).map((authority) => caPolicy(ca, first, authority));
+    return issuingFirst(first, nowMs).map((authority) => caPolicy(ca, authority, nowMs));
   });
   const logCa = authorities.get(LOG_CA);
   const own = config.ca.find(({ isDefault }) => isDefault)!;
   // A client that can verify these certificates has the trust anchor, so no chain is sent.
   if (logCa !== undefined && config.mtc.enabled) {
-    all.push({ ...caPolicy({ ...own, id: LOG_CA }, logCa, logCa), fullChainPem: '' });
+    all.push({ ...caPolicy({ ...own, id: LOG_CA }, logCa, nowMs), fullChainPem: '' });
   }
   return all as [CaPolicy, ...CaPolicy[]];
 }
@@ -133,8 +133,8 @@ function withLogProfile(
   return new Map([...profiles, [MTC_PROFILE, profile]]);
 }
 
-function caPolicy(config: CaConfig, first: OpenedCa, authority: CertificateAuthority): CaPolicy {
-  const { id, chainPem, rootPem } = authority;
+function caPolicy(config: CaConfig, authority: CertificateAuthority, nowMs: number): CaPolicy {
+  const { id, chainPem, rootPem, alternate, rootList } = authority;
   const isRootInChain = rootPem !== undefined && chainPem.includes(rootPem);
   return {
     id,
@@ -142,7 +142,8 @@ function caPolicy(config: CaConfig, first: OpenedCa, authority: CertificateAutho
     chainPem,
     fullChainPem: chainPem + (rootPem === undefined || isRootInChain ? '' : rootPem),
     rootPem: rootPem ?? chainPem,
-    ...(first.rootList && { rootListDer: toBase64(first.rootList.der) }),
+    ...(alternate && alternate.expiresMs > nowMs && { alternate }),
+    ...(rootList && { rootListDer: toBase64(rootList.der) }),
     keyHashes: [...authority.spkiHashes],
     keyId: toBase64Url(authority.issuer.keyId),
     validityMs: config.validityDays * DAY_MS,

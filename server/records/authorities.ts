@@ -106,7 +106,7 @@ function describe(source: CaSource, opened: OpenedCa, nowMs: number): CaDetails 
     crl: crlOf(config, settings, issuing.id),
     ocsp: endpoint(own?.ocspUrl, caUrl(baseUrl, 'ocsp', id)),
     rootUrl: issuing.rootPem === undefined ? null : rootUrl,
-    rootCrlUrl: opened.rootList === undefined ? null : rootCrlUrl,
+    rootCrlUrl: issuing.rootList === undefined ? null : rootCrlUrl,
     otherKeys: otherKeysOf(config, settings, opened, issuing),
   };
 }

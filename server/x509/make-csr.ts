@@ -1,5 +1,5 @@
-// Creates CSRs (PKCS#10, RFC 2986) as a client would, for the load generator and the tests.
-// Invariant: csr.ts can read everything created here.
+// Creates CSRs (PKCS#10, RFC 2986) for a parent CA, and as an ACME client would.
+// Invariant: csr.ts can read everything that `makeCsr` creates.
 
 import type { Identifier } from '../../core/contract/identifier.ts';
 import { bitString, contextTag, encode, integer, sequence, setOf } from '../../io/crypto/der.ts';
@@ -19,13 +19,22 @@ export interface CsrContent {
 /** DER of a signed request. */
 export function makeCsr(content: CsrContent): Uint8Array {
   const { key, names, commonName } = content;
-  const extensions = setOf(sequence(subjectAltName(names, 'not critical')));
-  const request = sequence(encodedOid('extensionRequest'), extensions);
+  const subject = encodeName(commonName === undefined ? {} : { commonName });
+  return signCsr(key, subject, names.length === 0 ? [] : [subjectAltName(names, 'not critical')]);
+}
+
+/** DER of a signed request for this DER subject and these extensions. */
+export function signCsr(
+  key: CsrContent['key'],
+  subject: Uint8Array,
+  extensions: readonly Uint8Array[],
+): Uint8Array {
+  const request = sequence(encodedOid('extensionRequest'), setOf(sequence(...extensions)));
   const info = sequence(
     integer(0),
-    encodeName(commonName === undefined ? {} : { commonName }),
+    subject,
     key.publicKey.spki,
-    encode(contextTag(0, 'constructed'), ...(names.length === 0 ? [] : [request])),
+    encode(contextTag(0, 'constructed'), ...(extensions.length === 0 ? [] : [request])),
   );
   return sequence(info, key.signatureAlgorithm, bitString(key.sign(info)));
 }

@@ -35,6 +35,16 @@ export function encodeName(
   return sequence(...attributes);
 }
 
+/** A DER name with its last common name replaced, or with one added. Throws Refusal or DerError. */
+export function withCommonName(name: Uint8Array, commonName: string): Uint8Array {
+  const partsOf = (der: Uint8Array): Uint8Array[] =>
+    childrenOf(readDer(der, TAG.sequence, 'the name'), 'the name').map(({ bytes }) => bytes);
+  const parts = partsOf(name);
+  const at = parts.findLastIndex((part) => commonNamesOf(sequence(part), 'the name').length > 0);
+  parts.splice(at < 0 ? parts.length : at, 1, ...partsOf(encodeName({ commonName })));
+  return sequence(...parts);
+}
+
 /** Whether a DER name has no parts. */
 export function isEmptyName(name: Uint8Array): boolean {
   return name.length === 2;

@@ -1,0 +1,218 @@
+// What the commands that change a CA share: they open it as the running server sees it, and install
+// a change on all nodes, or in this host's files if no server is running.
+// Invariant: a change is verified before any of it is published or saved.
+
+import { randomBytes } from 'node:crypto';
+import { PROPAGATION_MS } from '../../core/ca/rollover.ts';
+import { LIMITS } from '../../core/contract/limits.ts';
+import { lasting } from '../../core/lib/time.ts';
+import type { Config } from '../../io/config/index.ts';
+import { toPem } from '../../io/files/pem.ts';
+import { dayOf, wrap } from '../../io/printable.ts';
+import { saveCertificates, saveKey } from '../ca/cert-file.ts';
+import { listSignerOf } from '../ca/chain.ts';
+import { chainDoubts } from '../ca/chain-doubts.ts';
+import { openKey } from '../ca/checks.ts';
+import { firstSecret } from '../ca/cluster-secret-file.ts';
+import { type CaConfig, CaError, caPaths } from '../ca/config.ts';
+import { loadIfPresent } from '../ca/files.ts';
+import type { CaDoor, LaterFile } from '../ca/maker.ts';
+import {
+  type CaState,
+  filesOf,
+  isNewKey,
+  type NewFile,
+  type Proposal,
+  verify,
+} from '../ca/proposal.ts';
+import { CRL_LABEL } from '../ca/root-list.ts';
+import { latestOf, succession } from '../ca/succession.ts';
+import { implausible } from '../host/build-date.ts';
+import { plainConfig } from '../node/authorities.ts';
+import { isListOf } from '../x509/crl-reader.ts';
+import { type CaKey, generateCaKey, isInMemory } from '../x509/keys.ts';
+import type { Signer } from '../x509/signer.ts';
+import { AdminFailure, askAdmin } from './admin-client.ts';
+import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
+import { hostSecret } from './host-key.ts';
+import { WIDTH } from './layout.ts';
+import { read, withConfig } from './server-command.ts';
+
+/** One command's view of a CA's settings. */
+export interface CaCommand {
+  readonly config: Config;
+  readonly ca: CaConfig;
+  readonly door: CaDoor;
+  readonly values: OptionValues;
+  readonly context: Context;
+}
+
+export type CaSession = CaCommand & CaState;
+
+/** The result of `install`, as the commands print it. */
+export interface Installed {
+  readonly ca: string;
+  /** Unix ms. */
+  readonly notAfterMs: number;
+  readonly hasNewKey: boolean;
+  /** For a new key: how long until it issues. */
+  readonly delayMs?: number;
+  /** The file that it was written to, if it was not published. */
+  readonly file?: string;
+}
+
+const MAX_DELAY_SECS = 30 * 86_400;
+
+export function withCa(
+  name: string,
+  values: OptionValues,
+  context: Context,
+  run: (command: CaCommand) => Promise<void>,
+): Promise<ExitCode> {
+  return withConfig(name, values, context, async (config) => {
+    const id = textOption(values, 'ca');
+    const ca = config.ca.find((each) => (id === undefined ? each.isDefault : each.id === id));
+    if (ca === undefined) throw new AdminFailure(`no CA with the ID "${id}" in the config file`);
+    const door = { nowMs: Date.now(), random: randomBytes };
+    const clock = implausible(door.nowMs);
+    if (clock !== undefined) throw new AdminFailure(`${clock}; correct the clock and try again`);
+    try {
+      await run({ config, ca: plainConfig(config, ca), door, values, context });
+    } catch (error) {
+      if (error instanceof CaError) throw new AdminFailure(error.message);
+      throw error;
+    }
+  });
+}
+
+/** Opens an existing CA, even an expired one. */
+export async function openSession(command: CaCommand): Promise<CaSession> {
+  const paths = caPaths(command.ca);
+  const files = loadIfPresent(paths);
+  if (files === undefined) {
+    throw new CaError(`no CA found in ${paths.cert}; start the server once to create it`);
+  }
+  const later = await laterFiles(command);
+  const secret = hostSecret(command.config) ?? firstSecret(files.issuer.key);
+  return { ...command, later, secret, whole: succession(files, later ?? [], { secret }) };
+}
+
+/** Opens the key at `location`, or generates one there. `label` names the setting or option. */
+export function keyAt({ ca, door, context }: CaCommand, label: string, location: string): Signer {
+  const found = openKey(label, location, ca);
+  if (found !== undefined) return found;
+  const key = generateCaKey(ca.keyType, door.random);
+  saveKey(location, key.toPem(), `set ${label} to a path that you can write`);
+  context.tell(`wrote a new key to ${location}\n`);
+  return key;
+}
+
+/** Generates the next intermediate key, once it is clear that the cluster can use one. */
+export function newIntermediateKey(session: CaSession): CaKey {
+  requireSuccessors(session);
+  return generateCaKey(session.ca.keyType, session.door.random);
+}
+
+/** Verifies a change, then publishes it, or saves it to a file. */
+export async function install(session: CaSession, proposal: Proposal): Promise<Installed> {
+  const { ca, whole, later, values, context, door } = session;
+  const hasNewKey = isNewKey(proposal, whole);
+  const delayMs = delayIn(values, hasNewKey);
+  if (hasNewKey) requireSuccessors(session);
+  const next = verify(proposal, whole, door.nowMs);
+  const { certificate } = next.issuer;
+  for (const { message, fix } of chainDoubts([certificate, ...next.above], door.nowMs)) {
+    context.tell(`warning: ${message}; ${fix}\n`);
+  }
+  const installed = { ca: ca.id, notAfterMs: certificate.notAfterMs, hasNewKey };
+  const output = textOption(values, 'output');
+  if (later !== undefined && output === undefined) {
+    await publish(session, filesOf(proposal, session, delayMs));
+    return { ...installed, ...(hasNewKey && { delayMs }) };
+  }
+  if (later !== undefined && (hasNewKey || whole.heirs.length > 0)) {
+    throw new CaError('--output only works for the key in key_file; omit it');
+  }
+  const { rootList } = latestOf(whole);
+  const signer = listSignerOf(next);
+  const isKept = proposal.lists.length === 0 && rootList && signer && isListOf(rootList, signer);
+  const file = output ?? ca.certFile;
+  saveChain(file, isKept ? { ...proposal, lists: [rootList.der] } : proposal);
+  return { ...installed, file };
+}
+
+/** Writes a chain in the form of `cert_file`. */
+export function saveChain(file: string, { certificates, lists }: Proposal): void {
+  const blocks = [
+    ...certificates.map(({ der }) => toPem('CERTIFICATE', der)),
+    ...lists.map((der) => toPem(CRL_LABEL, der)),
+  ];
+  const remedy =
+    'run this while the server is running, which needs no writable file, or pass --output FILE ' +
+    'and use that file as cert_file';
+  saveCertificates(file, [...new Set(blocks)].join(''), remedy);
+}
+
+/** Sends files to the running server, which replicates them. */
+export async function publish({ config, ca }: CaCommand, files: readonly NewFile[]): Promise<void> {
+  if (files.some(({ pem, key = '' }) => pem.length + key.length > LIMITS.caFileLength)) {
+    throw new CaError(
+      'a certificate or CRL is too large to replicate; leave out the CRL, or use a key type with ' +
+        'smaller keys and signatures',
+    );
+  }
+  for (const file of files) read(await askAdmin(config, 'POST', filesPath(ca), file), 'file');
+}
+
+export function installedText({ ca, notAfterMs, hasNewKey, delayMs, file }: Installed): string {
+  const what = `${hasNewKey ? 'a new key and ' : ''}a new intermediate certificate`;
+  const when = delayMs ? `in ${lasting(delayMs)}` : 'shortly';
+  const next =
+    file === undefined
+      ? `all nodes will start using it ${when}`
+      : `saved to ${file}: use it as cert_file on every node, then start them`;
+  return paragraphs(`CA ${ca} has ${what}, valid until ${dayOf(notAfterMs)}`, next);
+}
+
+/** Each text starts on its own line, and is wrapped to the terminal's usual width. */
+export function paragraphs(...texts: readonly string[]): string {
+  return texts.flatMap((text) => wrap(text, WIDTH).map((line) => `${line}\n`)).join('');
+}
+
+/** A new key replicates through the database and has its own CRL, which must be served somewhere. */
+function requireSuccessors({ ca, later, whole }: CaSession): void {
+  if (later === undefined) throw new CaError('a new key needs a running server; start it first');
+  if (!isInMemory(whole.files.issuer.key)) {
+    throw new CaError(
+      'key_file is in a token, but a new key would be stored in the database; add a second ' +
+        '[[ca]] with a new key in the token instead (see docs/rollover.md)',
+    );
+  }
+  if (ca.crlUrl === undefined || ca.heirAddresses?.('').crlUrl !== undefined) return;
+  throw new CaError(
+    'crl_url points to another server, which would need a second CRL for the new key; keep the ' +
+      'key, or serve that URL from Akamu (see docs/revocation.md)',
+  );
+}
+
+function delayIn(values: OptionValues, hasNewKey: boolean): number {
+  const text = textOption(values, 'delay');
+  if (text === undefined) return PROPAGATION_MS;
+  if (!hasNewKey) throw new CaError('--delay only applies to a new key; omit it');
+  if (/^\d+$/.test(text) && Number(text) <= MAX_DELAY_SECS) return Number(text) * 1000;
+  throw new CaError(`--delay must be a number of seconds from 0 to ${MAX_DELAY_SECS}`);
+}
+
+async function laterFiles({ config, ca }: CaCommand): Promise<readonly LaterFile[] | undefined> {
+  try {
+    return read<{ files: LaterFile[] }>(await askAdmin(config, 'GET', filesPath(ca)), 'files')
+      .files;
+  } catch (error) {
+    if (error instanceof AdminFailure && error.isDown) return undefined;
+    throw error;
+  }
+}
+
+function filesPath({ id }: CaConfig): string {
+  return `/admin/ca/${encodeURIComponent(id)}/files`;
+}
