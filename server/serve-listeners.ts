@@ -14,6 +14,7 @@ import { thisMachine } from './host/machine.ts';
 import { adminServer, peerServer, withHealth } from './http/admin.ts';
 import { type GossipListener, gossipListener } from './http/admin-listener.ts';
 import { AdminTls } from './http/admin-tls.ts';
+import { underBasePath } from './http/base-path.ts';
 import { caServer } from './http/ca-listener.ts';
 import { clientsBy } from './http/client-address.ts';
 import { admitClients, clientTrust } from './http/client-certificates.ts';
@@ -59,7 +60,7 @@ export class NodeListeners {
     this.servers = {
       acme,
       admin: adminServer(engine, exposition(metrics, engine), admin, log, sharesAdminPort(config)),
-      ca: caServer(engine, routes, log),
+      ca: caServer(config, engine, routes, log),
       gossip: peerServer(engine, admin, log),
     };
     speakTlsToo(this.servers.admin, this.#adminTls.server);
@@ -135,7 +136,7 @@ function acmeServer(node: ServerNode, routes: Routes, tls: ListenerTls | undefin
     () => node.policy.cas[0],
     routes,
   );
-  const server = createServer(withHealth(engine, front), log, tls?.options);
+  const server = createServer(underBasePath(config, withHealth(engine, front)), log, tls?.options);
   admitClients(server, config, () => node.authorities.values(), log);
   server.keepAliveTimeout = config.server.keepAliveSecs * 1000;
   return server;

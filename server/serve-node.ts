@@ -15,6 +15,7 @@ import type { Reader } from '../io/store/reader.ts';
 import type { Store } from '../io/store/store.ts';
 import { allowedBy } from '../io/validate/address-policy.ts';
 import { readAttestation } from '../io/validate/device-attest-01.ts';
+import { proxyAt } from '../io/validate/proxy.ts';
 import { createValidator, type Validator } from '../io/validate/validator.ts';
 import type { CertificateAuthority, OpenedCa } from './ca/ca.ts';
 import { ServiceManager } from './host/service-manager.ts';
@@ -102,7 +103,7 @@ export class ServerNode {
     });
     const audit = openAuditLog(config, log, this.#outbound.to('syslog'));
     this.audit = audit;
-    this.validator = openValidator(config);
+    this.validator = openValidator(config, log);
     this.validator.sendBy(mailWayOf(config, this.#outbound.to('smtp'), log));
     const reader = (id: string) => this.engine.logReader(id);
     const tls = this.#outbound.to('cosigners');
@@ -239,13 +240,17 @@ function openAuditLog({ server }: Config, log: Log, tls: ClientTls): AuditLog {
   return new AuditLog({ sinks, log, now: Date.now });
 }
 
-function openValidator(config: Config): Validator {
-  const { server } = config;
-  const { dnsResolverAddr } = server;
+function openValidator({ server }: Config, log: Log): Validator {
+  const { dnsResolverAddr: dnsServers = [], validationProxy: url, validationProxyBypass } = server;
+  if (url === undefined && (process.env['http_proxy'] || process.env['HTTP_PROXY'])) {
+    const fix = 'to validate through a proxy, set [server] validation_proxy';
+    log.info('node', 'HTTP_PROXY is ignored', { fix });
+  }
   return createValidator({
     httpPort: server.httpValidationPort,
     tlsAlpnPort: server.tlsAlpnValidationPort,
     allowPrivateIps: allowedBy(server),
-    ...(dnsResolverAddr !== undefined && { dnsServers: [dnsResolverAddr] }),
+    dnsServers,
+    proxy: url === undefined ? undefined : proxyAt(url, validationProxyBypass),
   });
 }

@@ -31,6 +31,9 @@ export function checkValue(name: string, setting: Leaf, value: unknown): readonl
     case 'choice':
       return checkChoice(name, setting.values, value, []);
     case 'texts':
+      if (setting.orSingle && typeof value === 'string') {
+        return checkText(name, setting.format, value, []);
+      }
       return checkList(name, setting, value, (element, at) =>
         checkText(name, setting.format, element, at),
       );

@@ -4,7 +4,13 @@
 import { redact } from './secrets.ts';
 import type { Config } from './setting/config.ts';
 import { SCHEMA } from './setting/schema.ts';
-import { fieldName, isSection, type Leaf, type SettingTable } from './setting/setting.ts';
+import {
+  asWritten,
+  fieldName,
+  isSection,
+  type Leaf,
+  type SettingTable,
+} from './setting/setting.ts';
 
 /** A JSON value; settings without a value are left out. */
 export function effectiveConfig(config: Config): Readonly<Record<string, unknown>> {
@@ -32,7 +38,7 @@ function section(keys: SettingTable, fields: Fields): Fields {
 
 function leaf(setting: Leaf, value: unknown): unknown {
   if (setting.type === 'text') return redact(setting.format, String(value));
-  if (setting.type !== 'text-map') return value;
+  if (setting.type !== 'text-map') return asWritten(setting, value);
   const entries = [...(value as ReadonlyMap<string, string>)];
   return Object.fromEntries(entries.map(([name, text]) => [name, redact(setting.format, text)]));
 }

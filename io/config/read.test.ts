@@ -245,4 +245,15 @@ test('keys of maps are kept as they are', () => {
   assert.equal(providers.get('local')?.profiles.get('web')?.eku, ['server_auth']);
 });
 
+test('dns_resolver_addr is one server or a list', () => {
+  const servers = (value: string): unknown => {
+    const read = readConfig(`[server]\ndns_resolver_addr = ${value}`, 'akamu.toml');
+    return read.ok ? read.config.server.dnsResolverAddr : read.errors[0]!.message;
+  };
+  assert.equal(servers('"10.0.0.1:53"'), ['10.0.0.1:53']);
+  assert.equal(servers('["10.0.0.1:53", "[::1]:53"]'), ['10.0.0.1:53', '[::1]:53']);
+  assert.match(String(servers('"dns.test:53"')), 'is not a DNS server address');
+  assert.match(String(servers('[]')), 'has 0 elements');
+});
+
 test.run();

@@ -238,6 +238,7 @@ class SectionReader {
 
 /** A leaf's internal value. Tables become Maps, so that no key name is special. */
 function internal(setting: Leaf, value: unknown): unknown {
+  if (setting.type === 'texts' && typeof value === 'string') return [value];
   return setting.type === 'text-map' && isTable(value) ? new Map(Object.entries(value)) : value;
 }
 

@@ -40,6 +40,7 @@ test('no user name or password makes the password visible', () => {
     ['[notices]\nsmtp_url', 'smtp'],
     ['[email_challenge]\nsmtp_url', 'smtps'],
     ['[notices]\nwebhook_url', 'https'],
+    ['[server]\nvalidation_proxy', 'http'],
   );
   const path = fc.constantFrom('', '/db');
   fc.assert(

@@ -13,6 +13,7 @@ const REDACTED = '[redacted]';
 const SECRET_FORMATS: ReadonlyMap<FormatName, (value: string) => string> = new Map([
   ['database-url', (url: string) => (url.startsWith('sqlite:') ? url : redactUrl(url))],
   ['smtp-url', redactUrl],
+  ['proxy-url', redactUrl],
   ['webhook-url', originOnly],
   ['hmac-key', () => REDACTED],
   ['bearer-token', () => REDACTED],
@@ -40,8 +41,8 @@ function redactUrl(text: string): string {
   const { protocol, username, password, host, pathname, search, hash } = new URL(text);
   // An unescaped "/", "?" or "#" in a password ends the authority early, so the parse is wrong.
   if (host === '' || `${pathname}${search}${hash}`.includes('@')) return REDACTED;
-  // Some mail services use a token as the user name, alone or also as the password.
-  const isToken = username === password || (password === '' && protocol.startsWith('smtp'));
+  // Some mail services and proxies use a token as the user name, alone or also as the password.
+  const isToken = username === password || (password === '' && /^(?:smtp|http)/.test(protocol));
   const user = isToken ? REDACTED : username;
   const login = password !== '' ? `${user}:${REDACTED}@` : username && `${user}@`;
   const pairs = search.slice(1).split('&');

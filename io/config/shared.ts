@@ -14,7 +14,13 @@ import type { Config, ExternalSecret } from './setting/config.ts';
 import type { FormatName } from './setting/format.ts';
 import { SCHEMA } from './setting/schema.ts';
 import { SHARED_SETTINGS } from './setting/scope.ts';
-import { fieldName, isSection, type Leaf, type SettingTable } from './setting/setting.ts';
+import {
+  asWritten,
+  fieldName,
+  isSection,
+  type Leaf,
+  type SettingTable,
+} from './setting/setting.ts';
 
 /** The paths of one CA's files on the responding host. */
 export type CaPlaces = {
@@ -80,7 +86,7 @@ function section(keys: SettingTable, fields: Fields, usual: Fields): JsonObject 
     const [value, ordinary] = [fields[fieldName(key)], usual[fieldName(key)]];
     if (value === undefined || isDeepStrictEqual(value, ordinary)) continue;
     if (!isSection(setting)) {
-      if (!isOfAHost(setting)) shown[key] = plain(value);
+      if (!isOfAHost(setting)) shown[key] = plain(asWritten(setting, value));
       continue;
     }
     const inside = (each: unknown, like: unknown): JsonObject => {

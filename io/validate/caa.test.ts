@@ -8,7 +8,7 @@ import type {
   ValidationResult,
 } from '../../core/contract/validation.ts';
 import { caaRefusal } from './caa.ts';
-import type { CaaProperty } from './caa-answer.ts';
+import type { CaaProperty } from './dns-response.ts';
 import type { ValidationLimits } from './limits.ts';
 import { ChallengeWorld, expectFailure, SHORT } from './testing/challenge-world.ts';
 
@@ -169,7 +169,7 @@ test('RFC 8659 §4.1: the critical flag is the highest bit', async () => {
   world.dns.set('flag.test', 'CAA', issue('x', 1, 'future'));
   assert.equal(await right('flag.test'), { ok: true });
   world.dns.set('flag.test', 'CAA', issue('x', 0, 'critical'));
-  expectFailure(await right('flag.test'), 'caa', /unknown critical property/);
+  assert.equal(await right('flag.test'), { ok: true });
 });
 
 test('a lookup that fails at any height refuses', async () => {

@@ -6,7 +6,7 @@
 import { domainOf } from '../../core/contract/mail-address.ts';
 import type { CaaQuestion } from '../../core/contract/validation.ts';
 import type { Attempt } from './attempt.ts';
-import type { CaaProperty } from './caa-answer.ts';
+import type { CaaProperty } from './dns-response.ts';
 import { quoted, refused } from './failure.ts';
 import { isSameAccount, parseIssueValue, valuesOf } from './issue-value.ts';
 import type { ValidationLimits } from './limits.ts';

@@ -1,15 +1,17 @@
-// Opens TCP and TLS connections to the host being validated.
+// Opens TCP and TLS connections to the host being validated, directly or through a proxy.
 // Invariant: connects to an address that the policy has just approved, never to a name.
 // Never here: chain verification, which no challenge of RFC 8555 or RFC 8737 relies on.
 
 import * as net from 'node:net';
 import * as tls from 'node:tls';
 import { canonicalIp } from '../../core/contract/ip-address.ts';
+import { errorCode } from '../../core/lib/errors.ts';
 import { withoutOpenSslPrefix } from '../connection-error.ts';
 import type { Refusal } from './address-policy.ts';
 import type { Attempt } from './attempt.ts';
-import { failed, type ProbeFailure, quoted, reasonOf, refused } from './failure.ts';
+import { failed, ProbeFailure, quoted, reasonOf, refused } from './failure.ts';
 import type { ValidationLimits } from './limits.ts';
+import { type HttpProxy, openTunnel, proxyFailure, proxyFor } from './proxy.ts';
 import type { Resolver } from './resolver.ts';
 
 /** The dependencies that all probes share. */
@@ -18,6 +20,7 @@ export interface ProbeTools {
   /** The address policy: why an address must not be connected to. */
   readonly refusalOf: (address: string) => Refusal | undefined;
   readonly limits: ValidationLimits;
+  readonly proxy?: HttpProxy | undefined;
 }
 
 export interface Connection<S extends net.Socket = net.Socket> {
@@ -33,6 +36,12 @@ export interface TlsWishes {
   readonly protocol: string;
 }
 
+/** Creates the socket for an address, or over an open tunnel to it. */
+interface Opener<S> {
+  readonly direct: (address: string) => S;
+  readonly over: (tunnel: net.Socket) => S;
+}
+
 /**
  * Connects to the first address of `host` (a DNS name or an IP address) that answers, IPv6 first.
  * Rejects with a ProbeFailure: `dns`, `connection`, or `rejectedIdentifier` for an address itself.
@@ -43,9 +52,10 @@ export function connectTo(
   host: string,
   port: number,
 ): Promise<Connection> {
-  return firstReachable(tools, attempt, host, port, (address) =>
-    net.connect({ host: address, port, autoSelectFamily: false }),
-  );
+  return firstReachable(tools, attempt, host, port, {
+    direct: (address) => net.connect({ host: address, port, autoSelectFamily: false }),
+    over: (tunnel) => tunnel,
+  });
 }
 
 /** Like `connectTo`, but also completes a TLS handshake. May also reject with problem `tls`. */
@@ -67,9 +77,10 @@ export async function connectWithTls(
     checkServerIdentity: () => undefined,
     ...(serverName === undefined ? {} : { servername: serverName }),
   };
-  const connection = await firstReachable(tools, attempt, host, port, (address) =>
-    tls.connect({ ...options, host: address }),
-  );
+  const connection = await firstReachable(tools, attempt, host, port, {
+    direct: (address) => tls.connect({ ...options, host: address }),
+    over: (socket) => tls.connect({ ...options, socket }),
+  });
   attempt.begin('tls', `waiting for the TLS handshake with ${connection.peer}`);
   await handshake(connection);
   return connection;
@@ -86,23 +97,48 @@ async function firstReachable<S extends net.Socket>(
   attempt: Attempt,
   host: string,
   port: number,
-  open: (address: string) => S,
+  open: Opener<S>,
 ): Promise<Connection<S>> {
   const addresses = await allowedAddresses(tools, attempt, host);
   const errors: string[] = [];
   for (const address of addresses) {
-    const peer = authority(address, port);
+    const proxy = proxyFor(address, tools.proxy);
+    const target = authority(address, port);
+    const peer = proxy ? `${target} via proxy` : target;
     attempt.begin('connection', `connecting to ${peer} for ${host}`);
     try {
-      const socket = open(address);
+      if (proxy) return { socket: await tunneled(tools, attempt, proxy, target, open), peer };
+      const socket = open.direct(address);
       attempt.own(socket);
       await connected(socket, tools.limits.connectMs);
       return { socket, peer };
     } catch (error) {
+      if (error instanceof ProbeFailure) throw error;
       errors.push(`${peer}: ${reasonOf(error)}`);
     }
   }
   throw failed('connection', `could not connect to ${host} (${errors.join('; ')})`);
+}
+
+async function tunneled<S extends net.Socket>(
+  { limits }: ProbeTools,
+  attempt: Attempt,
+  proxy: HttpProxy,
+  target: string,
+  open: Opener<S>,
+): Promise<S> {
+  const tunnel = net.connect({ host: proxy.host, port: proxy.port });
+  let upper: S | undefined;
+  // Destroys only the upper socket, which closes the tunnel too. Node 20 crashes on the reverse.
+  attempt.own({ destroy: () => (upper ?? tunnel).destroy() });
+  await connected(tunnel, limits.connectMs).catch((error: unknown) => {
+    throw proxyFailure(`is unreachable (${errorCode(error) ?? reasonOf(error)})`);
+  });
+  await openTunnel(tunnel, proxy, target, limits);
+  if (tunnel.destroyed) throw new Error('the proxy closed the connection');
+  upper = open.over(tunnel);
+  // An error after the attempt ended must find a listener.
+  return upper.on('error', () => {});
 }
 
 async function allowedAddresses(

@@ -77,7 +77,7 @@ test('a value that differs in case or padding is wrong', async () => {
     `${DIGEST}=`,
     ` ${DIGEST}`,
   ]);
-  expectFailure(await run('near.test'), 'incorrectResponse', /got/);
+  expectFailure(await run('near.test'), 'incorrectResponse', /has a space/);
 });
 
 test('RFC 8738 §7: dns-01 is refused for an IP address', async () => {

@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import type { ValidationRequest } from '../../core/contract/validation.ts';
 import type { Attempt } from './attempt.ts';
 import { failed, quoted, refused } from './failure.ts';
+import { invisibleDifference } from './invisible.ts';
 import type { Resolver } from './resolver.ts';
 
 const LISTED_VALUES = 3;
@@ -34,6 +35,11 @@ export async function requireDigest(
   const values = await resolver.texts(owner);
   const expected = createHash('sha256').update(keyAuthorization).digest('base64url');
   if (values.includes(expected)) return;
+  for (const value of values) {
+    const invisible = invisibleDifference(Buffer.from(value, 'latin1'), expected);
+    if (invisible === undefined) continue;
+    throw failed('incorrectResponse', `TXT ${owner}: the expected value ${invisible}`);
+  }
   const listed = values.slice(0, LISTED_VALUES).map((value) => quoted(value));
   const more = values.length > LISTED_VALUES ? ` and ${values.length - LISTED_VALUES} more` : '';
   const got = `${listed.join(', ')}${more}`;

@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto';
 import type { ValidationRequest, WantedRecord } from '../../core/contract/validation.ts';
 import type { Attempt } from './attempt.ts';
 import { failed, ProbeFailure, quoted, refused } from './failure.ts';
+import { invisibleCharacterIn } from './invisible.ts';
 import { type IssueValue, isSameAccount, parseIssueValue, valuesOf } from './issue-value.ts';
 import type { Resolver } from './resolver.ts';
 
@@ -64,7 +65,10 @@ function judge(
   digests: ReadonlySet<string>,
 ): Judgement {
   const value = parseIssueValue(text);
-  if (value === undefined) return `${quoted(text)} is malformed`;
+  if (value === undefined) {
+    const invisible = invisibleCharacterIn(Buffer.from(text, 'latin1'));
+    return `${quoted(text)} is malformed${invisible === undefined ? '' : `: it has ${invisible}`}`;
+  }
   // §4.1: compared exactly, so the record must be in lower case.
   if (!issuers.includes(value.issuer)) return `${quoted(value.issuer)} is a different CA`;
   const twice = RECOGNIZED.find((tag) => valuesOf(value, tag).length > 1);

@@ -61,6 +61,15 @@ test('§3.1: the mail has the token in its subject, and says that a program has 
   );
 });
 
+test('a wrong SMTP password is reported to the operator, and the client may retry', async () => {
+  const before = smtpUrl;
+  smtpUrl = before.replace('//', '//ca:old@');
+  const result = await send();
+  smtpUrl = before;
+  assert.match(JSON.stringify(result), /serverInternal.*operator must fix.*"mayPass":true/);
+  assert.match(reported.join(), /535 .*smtp_url/);
+});
+
 test('a mailbox that there is not is the end; a mail server that is away may come back', async () => {
   post.recipientAnswer = '550 no such user here';
   const gone = await send();

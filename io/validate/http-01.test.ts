@@ -79,7 +79,8 @@ test('leading white space, a prefix and a suffix of the key authorization are al
     '',
   ]) {
     const result = await run((_request, response) => response.end(body));
-    expectFailure(result, 'incorrectResponse', /expected the key authorization/);
+    const detail = body.startsWith(' ') ? /has a space/ : /expected the key authorization/;
+    expectFailure(result, 'incorrectResponse', detail);
   }
 });
 

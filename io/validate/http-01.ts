@@ -19,6 +19,7 @@ import {
   redirectTarget,
   urlOf,
 } from './http-target.ts';
+import { invisibleDifference } from './invisible.ts';
 
 export interface Http01Tools extends ProbeTools {
   readonly ports: HttpPorts;
@@ -78,6 +79,10 @@ function checkAnswer(reply: Reply, keyAuthorization: string, redirected: boolean
   }
   // §8.3: trailing white space is ignored; anything else must match byte for byte.
   if (!truncated && body.toString('latin1').trimEnd() === keyAuthorization) return;
+  const invisible = truncated ? undefined : invisibleDifference(body, keyAuthorization);
+  if (invisible !== undefined) {
+    throw failed('incorrectResponse', `${place(reply)}: the key authorization ${invisible}`);
+  }
   const size = truncated ? `more than ${body.length} bytes` : `${body.length} bytes`;
   const got = redirected ? size : `${size} starting with ${quoted(body)}`;
   const wanted = `expected the key authorization ${quoted(keyAuthorization, 200)}`;

@@ -14,6 +14,8 @@ export interface ValidationLimits {
   /** The initial DNS timeout; c-ares increases it on retries. */
   readonly dnsTimeoutMs: number;
   readonly dnsTries: number;
+  /** How long a DNS server that timed out is asked last. */
+  readonly dnsBackOffMs: number;
   /** How long to wait for the other address family once one has resolved (RFC 8305 §3). */
   readonly otherFamilyMs: number;
   /** The delays between CAA retries while a client waits for its certificate. */
@@ -45,6 +47,7 @@ export const VALIDATION_LIMITS: ValidationLimits = {
   connectMs: 3_000,
   dnsTimeoutMs: 2_000,
   dnsTries: 2,
+  dnsBackOffMs: 30_000,
   otherFamilyMs: 50,
   retryDelaysMs: [500, 1_000, 2_000],
   concurrent: 256,

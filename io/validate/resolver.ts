@@ -5,13 +5,13 @@
 // up in the hosts file first. getaddrinfo is avoided because it applies search lists, cannot be
 // cancelled and blocks threads that the rest of the process needs.
 
-import { promises as dns } from 'node:dns';
 import { canonicalIp } from '../../core/contract/ip-address.ts';
 import { errorCode } from '../../core/lib/errors.ts';
 import { ownValue } from '../../core/lib/json.ts';
-import { parseHostPort } from '../config/setting/address.ts';
-import { askForCaa, type CaaProperty } from './caa-answer.ts';
-import { cleaned, failed, ProbeFailure, reasonOf } from './failure.ts';
+import { firstOf } from '../printable.ts';
+import type { CaaProperty, DnsResponse } from './dns-response.ts';
+import { DnsServers } from './dns-servers.ts';
+import { cleaned, failed, ProbeFailure } from './failure.ts';
 import { FileStamp, HOSTS_FILE, HostsFile } from './hosts-file.ts';
 import type { ValidationLimits } from './limits.ts';
 import { isLoopbackHost, ownAddresses } from './own-addresses.ts';
@@ -19,11 +19,11 @@ import { isLoopbackHost, ownAddresses } from './own-addresses.ts';
 /** The server answered that no such record exists. */
 export class NoSuchRecord extends ProbeFailure {}
 
-/** All methods reject with a ProbeFailure of problem `dns`. */
+/** All methods follow CNAMEs, and reject with a ProbeFailure of problem `dns`. */
 export interface Resolver {
   /** IPv6 addresses, then IPv4, in RFC 5952 form; at least one. */
   addresses(name: string): Promise<readonly string[]>;
-  /** The TXT records at `name` or where its CNAMEs lead, the strings of each joined; at least one. */
+  /** The TXT records at `name`, the strings of each joined; at least one. */
   texts(name: string): Promise<readonly string[]>;
   /** The CAA record set at `name`; empty when there is none or no such name. */
   caa(name: string): Promise<readonly CaaProperty[]>;
@@ -32,7 +32,7 @@ export interface Resolver {
 }
 
 export interface ResolverOptions {
-  /** `address`, `address:port` or `[address]:port`; absent or empty: the system's resolver. */
+  /** `address`, `address:port` or `[address]:port`, in order of preference. Default: the system's. */
   readonly dnsServers?: readonly string[];
   readonly limits: ValidationLimits;
   readonly hostsFile?: string;
@@ -40,13 +40,11 @@ export interface ResolverOptions {
   readonly ownAddresses?: () => readonly string[];
 }
 
-const DNS_PORT = 53;
 const RESOLV_CONF = '/etc/resolv.conf';
 
 /** Messages for c-ares error codes. */
 const DNS_ERRORS: Readonly<Record<string, string>> = {
   ENOTFOUND: 'the name does not exist (NXDOMAIN)',
-  ENODATA: 'no such record',
   ESERVFAIL: 'the DNS server failed (SERVFAIL)',
   EREFUSED: 'the DNS server refused the query (REFUSED)',
   EFORMERR: 'the DNS server could not parse the query (FORMERR)',
@@ -60,18 +58,24 @@ const DNS_ERRORS: Readonly<Record<string, string>> = {
 
 /** Throws a RangeError when a server is not an IP address with an optional port. */
 export function createResolver(options: ResolverOptions): Resolver {
-  return new CaresResolver(options);
+  return new DnsResolver(options);
 }
 
-class CaresResolver implements Resolver {
+/** The records at one name, or else the response that explains their absence. */
+interface Step<T> {
+  readonly records: readonly T[];
+  readonly response?: DnsResponse | undefined;
+  /** The name does not exist. */
+  readonly isMissing?: boolean;
+}
+
+class DnsResolver implements Resolver {
   readonly #limits: ValidationLimits;
   readonly #configured: boolean;
   readonly #hosts: HostsFile;
   readonly #ownAddresses: () => readonly string[];
   readonly #resolvConf = new FileStamp(RESOLV_CONF);
-  #channel: dns.Resolver;
-  /** A separate channel: a response that c-ares finds malformed aborts all queries in flight. */
-  #caaChannel: dns.Resolver;
+  #servers: DnsServers;
 
   constructor(options: ResolverOptions) {
     const { dnsServers = [], limits, hostsFile = HOSTS_FILE } = options;
@@ -81,26 +85,83 @@ class CaresResolver implements Resolver {
     this.#configured = dnsServers.length > 0;
     this.#hosts = new HostsFile(hostsFile, limits.hostsFileBytes);
     this.#resolvConf.changed();
-    this.#channel = this.#open();
-    this.#caaChannel = this.#open();
-    if (this.#configured) {
-      const servers = dnsServers.map(checkedServer);
-      this.#channel.setServers(servers);
-      this.#caaChannel.setServers(servers);
-    }
+    this.#servers = new DnsServers(dnsServers, limits);
   }
 
   async addresses(name: string): Promise<readonly string[]> {
     const fixed = this.#configured ? [] : this.#fixedAddresses(name);
     if (fixed.length > 0) return fixed.filter(isIpv6).concat(fixed.filter((a) => !isIpv6(a)));
-    const channel = this.#current();
-    const [ipv6, ipv4] = await answersOf(
-      [channel.resolve6(name).catch(asError), channel.resolve4(name).catch(asError)],
-      this.#limits.otherFamilyMs,
-    );
+    const { records, where, isMissing } = await this.#follow('A and AAAA', name, (owner) => {
+      return this.#explained(owner, 'A', this.#addressesAt(owner));
+    });
+    if (records.length > 0) return records.map((text) => canonicalIp(text) ?? text);
+    throw absence('A and AAAA', where, isMissing, `no A or AAAA record found for ${where}`);
+  }
+
+  async texts(name: string): Promise<readonly string[]> {
+    const { records, where, isMissing } = await this.#follow('TXT', name, (owner) => {
+      const lookup = this.#current().lookUp((channel) => channel.resolveTxt(owner));
+      return this.#explained(owner, 'TXT', lookup);
+    });
+    if (records.length > 0) return records.map((strings) => strings.join(''));
+    throw absence('TXT', where, isMissing, `no TXT record found at ${where}`);
+  }
+
+  /** No records means that any CA may issue, so this always needs the whole response. */
+  async caa(name: string): Promise<readonly CaaProperty[]> {
+    const { records } = await this.#follow('CAA', name, async (owner) => {
+      const response = await this.#current().query(owner, 'CAA');
+      return { records: response.caa, response };
+    });
+    return records;
+  }
+
+  cancel(): void {
+    this.#servers.cancel();
+  }
+
+  /** Follows the CNAMEs that the server did not. `where` names the last owner, for messages. */
+  async #follow<T>(
+    types: string,
+    name: string,
+    lookUp: (owner: string) => Promise<Step<T>>,
+  ): Promise<Step<T> & { readonly where: string }> {
+    let owner = name;
+    for (let followed = 0; followed <= this.#limits.cnames; followed++) {
+      const where = owner === name ? name : `${owner} (the CNAME target of ${name})`;
+      const step = await lookUp(owner).catch((error: unknown) => {
+        throw failed('dns', lookupError(types, where, errorCode(error)));
+      });
+      const { alias, referral } = step.response ?? {};
+      if (referral !== undefined) throw unfollowed(types, where, referral);
+      if (step.records.length > 0 || alias === undefined) return { ...step, where };
+      owner = alias;
+    }
+    throw failed('dns', `looking up ${types} for ${name}: more than ${this.#limits.cnames} CNAMEs`);
+  }
+
+  /** If c-ares finds no records, repeats the query to see whether it hid a CNAME or a referral. */
+  async #explained<T>(owner: string, type: 'A' | 'TXT', lookup: Promise<T[]>): Promise<Step<T>> {
+    const records = await lookup.catch(asError);
+    if (records instanceof Error && !isAbsence(records)) throw records;
+    if (Array.isArray(records) && records.length > 0) return { records };
+    const response = await this.#current()
+      .query(owner, type)
+      .catch(() => undefined);
+    return { records: [], response, isMissing: errorCode(records) === 'ENOTFOUND' };
+  }
+
+  async #addressesAt(owner: string): Promise<string[]> {
+    const servers = this.#current();
+    const lookups = (['resolve6', 'resolve4'] as const).map((method) => {
+      return servers.lookUp<string[]>((channel) => channel[method](owner)).catch(asError);
+    });
+    const [ipv6, ipv4] = await answersOf(lookups, this.#limits.otherFamilyMs);
     const found = [ipv6, ipv4].flatMap((answer) => (Array.isArray(answer) ? answer : []));
-    if (found.length > 0) return found.map((text) => canonicalIp(text) ?? text);
-    throw noAddress(name, ipv6, ipv4);
+    const errors = [ipv4, ipv6].filter((answer) => answer instanceof Error);
+    if (found.length > 0 || errors.length === 0) return found;
+    // A server failure is more informative than a missing record.
+    throw errors.find((error) => !isAbsence(error)) ?? errors[0];
   }
 
   /**
@@ -113,89 +174,12 @@ class CaresResolver implements Resolver {
     return isOwnName ? [...new Set([...found, ...this.#ownAddresses()])] : found;
   }
 
-  async texts(name: string): Promise<readonly string[]> {
-    let owner = name;
-    for (let followed = 0; followed <= this.#limits.cnames; followed++) {
-      try {
-        const records = await this.#current().resolveTxt(owner);
-        if (records.length > 0) return records.map((strings) => strings.join(''));
-      } catch (error) {
-        if (errorCode(error) !== 'ENODATA') throw lookupFailure('TXT', owner, error);
-      }
-      const alias = await this.#cname(owner);
-      if (alias === undefined) {
-        throw new NoSuchRecord('dns', `no TXT record found at ${owner}`, false);
-      }
-      owner = alias;
-    }
-    throw failed('dns', `looking up TXT for ${name}: more than ${this.#limits.cnames} CNAMEs`);
-  }
-
-  async caa(name: string): Promise<readonly CaaProperty[]> {
-    this.#current();
-    const channel = this.#caaChannel;
-    try {
-      return (await channel.resolveCaa(name)).flatMap(readCaaRecord);
-    } catch (error) {
-      if (isAbsence(error)) return [];
-      if (errorCode(error) === 'EBADRESP') return this.#plainCaa(channel, name);
-      throw lookupFailure('CAA', name, error);
-    }
-  }
-
-  /** The fallback for CAA records with an empty value, which c-ares rejects as malformed. */
-  async #plainCaa(channel: dns.Resolver, name: string): Promise<readonly CaaProperty[]> {
-    const [server = ''] = channel.getServers();
-    const address = parseHostPort(server) ?? { host: server, port: DNS_PORT };
-    try {
-      return await askForCaa(address, name, this.#limits.dnsTimeoutMs);
-    } catch (error) {
-      throw failed('dns', `looking up CAA for ${name}: ${reasonOf(error)}`);
-    }
-  }
-
-  cancel(): void {
-    this.#channel.cancel();
-    this.#caaChannel.cancel();
-  }
-
-  /** If a resolver answers a TXT query with only a CNAME, we must follow it ourselves. */
-  async #cname(name: string): Promise<string | undefined> {
-    try {
-      return (await this.#current().resolveCname(name))[0];
-    } catch {
-      return undefined;
-    }
-  }
-
-  #current(): dns.Resolver {
+  #current(): DnsServers {
     if (!this.#configured && this.#resolvConf.changed()) {
-      this.#channel = this.#open();
-      this.#caaChannel = this.#open();
+      this.#servers = new DnsServers([], this.#limits);
     }
-    return this.#channel;
+    return this.#servers;
   }
-
-  #open(): dns.Resolver {
-    return new dns.Resolver({ timeout: this.#limits.dnsTimeoutMs, tries: this.#limits.dnsTries });
-  }
-}
-
-/**
- * Node returns `{critical: flags, [tag]: value}`, plus `type: 'CAA'` from version 24. Every other
- * member counts as a property, whatever its position, so that a member added in a future version
- * cannot hide a record that forbids issuance. A tag shadowed by Node's own members is unknown.
- */
-export function readCaaRecord(record: object): readonly CaaProperty[] {
-  const { critical: flags, type: _, ...properties } = record as Record<string, unknown>;
-  // RFC 8659 §4.1: bit 0 is the most significant one. A property named "critical" hides the flags.
-  const critical = typeof flags !== 'number' || (flags & 0x80) !== 0;
-  const found = Object.entries(properties);
-  return (found.length > 0 ? found : [['', '']]).map(([tag, value]) => ({
-    critical,
-    tag: String(tag).toLowerCase(),
-    value: String(value),
-  }));
 }
 
 /**
@@ -216,7 +200,8 @@ function answersOf(
       if (open === 0) {
         clearTimeout(timer);
         resolve(answers);
-      } else if (Array.isArray(answer)) timer = setTimeout(resolve, patienceMs, answers);
+      } else if (Array.isArray(answer) && answer.length > 0)
+        timer = setTimeout(resolve, patienceMs, answers);
     };
     for (const [index, lookup] of lookups.entries()) {
       void lookup.then((answer) => take(index, answer));
@@ -224,21 +209,35 @@ function answersOf(
   });
 }
 
-function noAddress(name: string, ipv6: unknown, ipv4: unknown): ProbeFailure {
-  // A server failure is more informative than a missing record.
-  const errors = [ipv4, ipv6].filter((answer) => answer instanceof Error);
-  const telling = errors.find((error) => !isAbsence(error));
-  if (telling !== undefined) return lookupFailure('A and AAAA', name, telling);
-  const missing = errors.find((error) => errorCode(error) === 'ENOTFOUND');
-  if (missing !== undefined) return lookupFailure('A and AAAA', name, missing);
-  return failed('dns', `no A or AAAA record found for ${name}`);
+function absence(
+  types: string,
+  where: string,
+  isMissing: boolean | undefined,
+  noData: string,
+): NoSuchRecord {
+  return new NoSuchRecord(
+    'dns',
+    isMissing ? lookupError(types, where, 'ENOTFOUND') : noData,
+    false,
+  );
 }
 
-function lookupFailure(types: string, name: string, error: unknown): ProbeFailure {
-  const code = errorCode(error) ?? 'unknown';
+function lookupError(types: string, where: string, code = 'unknown'): string {
   const reason = ownValue(DNS_ERRORS, code) ?? `the lookup failed (${cleaned(code, 40)})`;
-  const detail = `looking up ${types} for ${name}: ${reason}`;
-  return isAbsence(error) ? new NoSuchRecord('dns', detail, false) : failed('dns', detail);
+  return `looking up ${types} for ${where}: ${reason}`;
+}
+
+function unfollowed(
+  types: string,
+  where: string,
+  { zone, servers }: NonNullable<DnsResponse['referral']>,
+): ProbeFailure {
+  const what =
+    zone === ''
+      ? "the CA's DNS server does not serve this zone"
+      : `${zone} is delegated to ${firstOf(servers, 3).join(', ')}, and the CA's DNS server does not follow delegations`;
+  const fix = "the CA's operator must set dns_resolver_addr to a recursive resolver";
+  return failed('dns', `looking up ${types} for ${where}: ${what}; ${fix}`);
 }
 
 function isAbsence(error: unknown): boolean {
@@ -252,14 +251,4 @@ function asError(error: unknown): Error {
 
 function isIpv6(address: string): boolean {
   return address.includes(':');
-}
-
-function checkedServer(server: string): string {
-  const match = /^(?:\[([^\]]+)\](?::(\d{1,5}))?|([^:]+)(?::(\d{1,5}))?)$/.exec(server);
-  const address = canonicalIp(match?.[1] ?? match?.[3] ?? server);
-  const port = Number(match?.[2] ?? match?.[4] ?? 53);
-  if (address === undefined || port < 1 || port > 65535) {
-    throw new RangeError(`DNS server "${server}" is not an IP address with an optional port`);
-  }
-  return isIpv6(address) ? `[${address}]:${port}` : `${address}:${port}`;
 }

@@ -22,6 +22,7 @@ import { failed, ProbeFailure, reasonOf, refused } from './failure.ts';
 import { type Http01Tools, probeHttp01 } from './http-01.ts';
 import { type ValidationLimits, validationLimits } from './limits.ts';
 import { ProbeGate } from './probe-gate.ts';
+import type { HttpProxy } from './proxy.ts';
 import { createResolver, type Resolver } from './resolver.ts';
 import { probeTlsAlpn01, type TlsAlpn01Tools } from './tls-alpn-01.ts';
 
@@ -36,6 +37,8 @@ export interface ValidatorOptions {
   readonly allowPrivateIps: Allowed;
   /** `address:port`; without any, the system's hosts file and DNS servers. */
   readonly dnsServers?: readonly string[];
+  /** The proxy for http-01 and tls-alpn-01. */
+  readonly proxy?: HttpProxy | undefined;
   /** Times, retries and sizes that differ from VALIDATION_LIMITS. */
   readonly limits?: Partial<ValidationLimits>;
   /** The static host table, read when there are no `dnsServers`. Default: the system's. */
@@ -81,14 +84,14 @@ const PROBES: Readonly<
 export function createValidator(options: ValidatorOptions): Validator {
   const limits = validationLimits(options.limits);
   const { httpPort = 80, tlsAlpnPort = 443, httpsPort = tlsAlpnPort, allowPrivateIps } = options;
-  const { dnsServers, hostsFile } = options;
+  const { dnsServers, hostsFile, proxy } = options;
   const resolver = createResolver({
     limits,
     ...(dnsServers === undefined ? {} : { dnsServers }),
     ...(hostsFile === undefined ? {} : { hostsFile }),
   });
   const ports = { http: httpPort, https: httpsPort };
-  return new NetworkValidator({ resolver, limits, ports, tlsAlpnPort }, allowPrivateIps);
+  return new NetworkValidator({ resolver, limits, ports, tlsAlpnPort, proxy }, allowPrivateIps);
 }
 
 class NetworkValidator implements Validator {

@@ -4,22 +4,22 @@
 // /ca/ (core/contract/ca-paths.ts).
 
 import type { RequestListener, Server } from 'node:http';
+import type { Config } from '../../io/config/index.ts';
 import type { Log } from '../../io/log.ts';
 import type { Engine } from '../node/engine.ts';
 import { NOT_FOUND, USE_GET, withHealth } from './admin.ts';
+import { underBasePath } from './base-path.ts';
 import { createServer, send } from './http.ts';
 import { isOcspPost } from './ocsp.ts';
 
 /** Creates a server that answers health checks and passes /ca/ reads and OCSP to `next`. */
-export function caServer(engine: Engine, next: RequestListener, log: Log): Server {
-  return createServer(
-    withHealth(engine, (message, reply) => {
-      const { method, url = '' } = message;
-      const isRead = method === 'GET' || method === 'HEAD' || isOcspPost(message);
-      if (!url.startsWith('/ca/')) send(message, reply, NOT_FOUND);
-      else if (isRead) next(message, reply);
-      else send(message, reply, USE_GET);
-    }),
-    log,
-  );
+export function caServer(config: Config, engine: Engine, next: RequestListener, log: Log): Server {
+  const routes = withHealth(engine, (message, reply) => {
+    const { method, url = '' } = message;
+    const isRead = method === 'GET' || method === 'HEAD' || isOcspPost(message);
+    if (!url.startsWith('/ca/')) send(message, reply, NOT_FOUND);
+    else if (isRead) next(message, reply);
+    else send(message, reply, USE_GET);
+  });
+  return createServer(underBasePath(config, routes), log);
 }

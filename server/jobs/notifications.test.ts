@@ -232,6 +232,25 @@ test('what a node cannot write down yet is told once all the same, and written d
   assert.is(hooked.length, before + 1);
 });
 
+test('Alertmanager is sent a problem on every run, until the problem is gone', async () => {
+  const config = {
+    ...byHook,
+    notices: { ...byHook.notices, webhookFormat: 'alertmanager' as const },
+  };
+  const room = { ...ROOM, freeBytes: 1e9 };
+  const look = node(config, room);
+  const sent = async (days: number): Promise<readonly string[]> => {
+    hooked.length = 0;
+    await look(Date.now() + days * DAY_MS);
+    return JSON.stringify(hooked).match(/(?<="alertname":")\w+/g) ?? [];
+  };
+  const both = ['AkamuCertificatesNotRenewed', 'AkamuDatabaseDiskLow'];
+  assert.equal(await sent(80), both);
+  assert.equal(await sent(80), both);
+  room.freeBytes = ROOM.freeBytes;
+  assert.equal(await sent(100), []);
+});
+
 test('what others chose stays text in a mail: no header, no recipient, no markup', async () => {
   const [way] = channelsOf(byMail.notices, () => tls);
   const text = fc.string({ unit: 'binary', maxLength: 60 });

@@ -117,7 +117,9 @@ export interface ServerConfig {
   readonly tlsAlpnValidationPort: number;
   readonly httpValidationAllowPrivateIps: boolean;
   readonly validationNetworks: readonly string[];
-  readonly dnsResolverAddr: string | undefined;
+  readonly validationProxy: string | undefined;
+  readonly validationProxyBypass: readonly string[];
+  readonly dnsResolverAddr: readonly string[] | undefined;
   readonly externalAccountRequired: boolean;
   /** Key identifier to base64url HMAC secret. */
   readonly eabKeys: ReadonlyMap<string, string>;

@@ -29,6 +29,7 @@ export type FormatName =
   | 'peer-url'
   | 'url'
   | 'webhook-url'
+  | 'proxy-url'
   | 'bearer-token'
   | 'smtp-url'
   | 'mail-address'
@@ -78,6 +79,7 @@ const FORMATS: Readonly<Record<FormatName, Check>> = {
   'peer-url': peerUrl,
   url: (text: string): Complaint | undefined => httpUrl(text)?.complaint,
   'webhook-url': (text: string): Complaint | undefined => urlWithLogin(text).complaint,
+  'proxy-url': proxyUrl,
   'bearer-token': require_(
     (text) => /^[\x21-\x7e]{1,4096}$/.test(text),
     'is not a bearer token',
@@ -223,6 +225,14 @@ function urlWithLogin(text: string): ReturnType<typeof httpUrl> {
   if (isWhole) return httpUrl(scheme + rest);
   const fix = 'percent-encode them, such as %40 for @, %2F for / and %25 for %';
   return { complaint: { message: 'has credentials with special characters', fix } };
+}
+
+function proxyUrl(text: string): Complaint | undefined {
+  const { url, complaint } = urlWithLogin(text);
+  if (url?.protocol === 'http:' && url.href === `${url.origin}/`) return undefined;
+  if (url === undefined && text.startsWith('http://')) return complaint;
+  const fix = 'use "http://host:3128" or "http://user:password@host:3128"';
+  return { message: 'is not the URL of an HTTP proxy', fix };
 }
 
 function isPercentEncoded(text: string): boolean {

@@ -142,14 +142,36 @@ export const SERVER: Keys<ServerConfig> = {
       'Hosts in other private networks fail validation. Clients can make the CA send ' +
       'requests to any network listed here.',
   },
-  dns_resolver_addr: {
+  validation_proxy: {
     type: 'text',
-    format: 'resolver-address',
+    format: 'proxy-url',
     optional: true,
-    example: '127.0.0.1:53',
-    doc: 'DNS server for challenge and CAA lookups.',
+    example: 'http://proxy.example.com:3128',
+    doc: 'HTTP proxy for http-01 and tls-alpn-01. The URL may include a user name and password.',
     breaks:
-      'It must resolve every name that you issue certificates for. If unset, the system ' +
+      'It must allow CONNECT to the validation ports. Akamu still resolves names itself, and ' +
+      'applies validation_networks.',
+  },
+  validation_proxy_bypass: {
+    type: 'texts',
+    format: 'network',
+    min: 0,
+    max: 256,
+    default: [],
+    example: ['10.1.0.0/16'],
+    doc: 'Networks that validation connects to directly instead of through validation_proxy.',
+  },
+  dns_resolver_addr: {
+    type: 'texts',
+    format: 'resolver-address',
+    min: 1,
+    max: 4,
+    orSingle: true,
+    optional: true,
+    example: ['10.0.0.53:53', '10.0.1.53:53'],
+    doc: 'DNS server for challenge and CAA lookups, or a list of servers to try in order.',
+    breaks:
+      'Each must resolve every name that you issue certificates for. If unset, the system ' +
       'resolver is used.',
   },
   external_account_required: {

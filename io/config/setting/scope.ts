@@ -27,7 +27,8 @@ const SCOPES: Table = {
       http_validation_port tls_alpn_validation_port http_validation_allow_private_ips
       validation_networks external_account_required eab_keys shared_eab_keys terms_of_service_url
       website_url caa_identities ari_retry_after_secs ari_explanation_url`,
-    perNode: `keep_alive_secs dns_resolver_addr audit_log_file audit_syslog trusted_proxies
+    perNode: `keep_alive_secs dns_resolver_addr validation_proxy validation_proxy_bypass
+      audit_log_file audit_syslog trusted_proxies
       cluster_secret_file`,
   },
   admin: {

@@ -51,6 +51,8 @@ export interface TextsShape {
   readonly format: FormatName;
   readonly min: number;
   readonly max: number;
+  /** A list of one may be written as a plain string. */
+  readonly orSingle?: true;
 }
 export interface ChoicesShape<T extends string = string> {
   readonly type: 'choices';
@@ -144,6 +146,12 @@ type SnakeCase<S extends string> = S extends `${infer Head}${infer Tail}`
 /** `order_expiry_secs` is `orderExpirySecs` in the program. */
 export function fieldName(key: string): string {
   return key.replace(/_([a-z0-9])/g, (_, letter: string) => letter.toUpperCase());
+}
+
+/** A list as it is shown and sent: one that may be a plain string is one, as in older versions. */
+export function asWritten(setting: Leaf, value: unknown): unknown {
+  const isSingle = 'orSingle' in setting && Array.isArray(value) && value.length === 1;
+  return isSingle ? value[0] : value;
 }
 
 export function isSection(setting: Setting): setting is Section {

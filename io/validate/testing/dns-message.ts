@@ -12,6 +12,7 @@ export interface RecordValues {
   readonly A: string;
   readonly AAAA: string;
   readonly CNAME: string;
+  readonly NS: string;
   readonly TXT: string | readonly string[];
   readonly CAA: CaaData;
 }
@@ -37,6 +38,7 @@ export interface DnsAnswer {
 
 const TYPE_NUMBERS: Readonly<Record<RecordType, number>> = {
   A: 1,
+  NS: 2,
   CNAME: 5,
   TXT: 16,
   AAAA: 28,
@@ -78,6 +80,15 @@ export function writeAnswer(
   return Buffer.concat([header, question.section, ...sent.map(writeRecord)]);
 }
 
+/** A response that is not authoritative, with these NS records in its authority section. */
+export function writeReferral(question: DnsQuestion, servers: readonly DnsAnswer[]): Buffer {
+  const message = writeAnswer(question, servers);
+  message.writeUInt16BE(0x8100, 2);
+  message.writeUInt16BE(0, 6);
+  message.writeUInt16BE(servers.length, 8);
+  return message;
+}
+
 function writeRecord({ name, data }: DnsAnswer): Buffer {
   const content = writeData(data);
   const fixed = Buffer.alloc(10);
@@ -95,6 +106,7 @@ function writeData(data: RecordData): Buffer {
     case 'AAAA':
       return writeIpv6(data.value);
     case 'CNAME':
+    case 'NS':
       return writeName(data.value);
     case 'TXT': {
       const { value } = data;

@@ -13,6 +13,7 @@ import {
   type RecordValues,
   readQuestion,
   writeAnswer,
+  writeReferral,
 } from './dns-message.ts';
 
 /** How a name misbehaves: an error code, or no answer at all. */
@@ -61,7 +62,7 @@ export class DnsServer {
     return `127.0.0.1:${port}`;
   }
 
-  /** Replaces all records of one type at `name`. */
+  /** Replaces all records of one type at `name`. NS records delegate it. */
   set<T extends RecordType>(name: string, type: T, values: readonly RecordValues[T][]): void {
     const key = name.toLowerCase();
     const others = (this.#records.get(key) ?? []).filter((record) => record.type !== type);
@@ -127,6 +128,11 @@ export class DnsServer {
     const how = this.#misbehaving.get(name) ?? this.#misbehaving.get(`${name} ${type}`);
     if (how === 'silent') return undefined;
     if (how !== undefined) return writeAnswer(question, [], { responseCode: RESPONSE_CODES[how] });
+    const servers = [...this.#records]
+      .filter(([zone]) => `.${name}`.endsWith(`.${zone}`))
+      .flatMap(([zone, records]) => records.map((data) => ({ name: zone, data })))
+      .filter(({ data }) => data.type === 'NS');
+    if (servers.length > 0) return writeReferral(question, servers);
     const { answers, exists } = this.#lookUp(question);
     const responseCode = exists ? 0 : RESPONSE_CODES.NXDOMAIN;
     const whole = writeAnswer(question, answers, { responseCode });

@@ -3,6 +3,7 @@
 
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { createSecureContext, type SecureContextOptions, TLSSocket } from 'node:tls';
 
 export interface TakenMail {
   readonly to: readonly string[];
@@ -16,6 +17,12 @@ export class MailServer {
   recipientAnswer = '250 fine';
   readonly #server: Server = createServer((socket) => this.#serve(socket));
   readonly #sockets = new Set<Socket>();
+  readonly #identity: SecureContextOptions | undefined;
+
+  /** With a certificate and key, it offers STARTTLS. It rejects every login. */
+  constructor(identity?: SecureContextOptions) {
+    this.#identity = identity;
+  }
 
   /** Starts on a free port of 127.0.0.1; its URL. */
   async listen(): Promise<string> {
@@ -26,7 +33,7 @@ export class MailServer {
 
   close(): void {
     this.#server.close();
-    for (const socket of this.#sockets) socket.destroy();
+    for (const socket of [...this.#sockets].reverse()) socket.destroy();
   }
 
   #serve(socket: Socket): void {
@@ -35,17 +42,24 @@ export class MailServer {
     let isData = false;
     let to: string[] = [];
     const answer = (line: string): void => void socket.write(`${line}\r\n`);
+    const isPlain = !(socket instanceof TLSSocket);
+    const startTls = isPlain && this.#identity ? '250-STARTTLS\r\n' : '';
     const take = (command: string): void => {
       const [, recipient] = /^RCPT TO:<([^>]*)>/i.exec(command) ?? [];
-      if (recipient === undefined) {
-        isData = /^DATA/i.test(command);
-        answer(isData ? '354 go on' : '250 fine');
-        return;
-      }
-      to.push(recipient);
-      answer(this.recipientAnswer);
+      isData = /^DATA/i.test(command);
+      if (recipient !== undefined) {
+        to.push(recipient);
+        answer(this.recipientAnswer);
+      } else if (command === 'STARTTLS') {
+        socket.removeAllListeners('data');
+        answer('220 go on');
+        const secureContext = createSecureContext(this.#identity);
+        this.#serve(new TLSSocket(socket, { isServer: true, secureContext }));
+      } else if (command.startsWith('EHLO')) answer(`250-test\r\n${startTls}250 AUTH PLAIN`);
+      else if (command.startsWith('AUTH')) answer('535 5.7.8 authentication failed');
+      else answer(isData ? '354 go on' : '250 fine');
     };
-    answer('220 test');
+    if (isPlain) answer('220 test');
     socket.on('error', () => {});
     socket.on('close', () => this.#sockets.delete(socket));
     socket.on('data', (chunk) => {
