@@ -9,13 +9,21 @@ import { systemRoots } from './system-roots.ts';
 export type ClientTls = () => SecureContext;
 
 /** Trusts the host's CAs, and presents no certificate. */
-export const hostTls: ClientTls = () => createSecureContext({ ca: [...hostTrust()] });
+export const hostTls: ClientTls = () => trustingContext('');
+
+/** Trusts the host's CAs and `ownCas` (PEM). `identity` is the client certificate and its key. */
+export function trustingContext(
+  ownCas: string,
+  identity?: { readonly cert: string; readonly key: string },
+): SecureContext {
+  return createSecureContext({ ca: [...hostTrust(), ownCas], ...identity });
+}
 
 /**
  * The system trust store, or the roots bundled with Node.js if there is none, and the file in
  * NODE_EXTRA_CA_CERTS, which Node.js ignores once it is given a list of CAs.
  */
-export function hostTrust(): readonly string[] {
+function hostTrust(): readonly string[] {
   const extraFile = process.env['NODE_EXTRA_CA_CERTS'];
   const extra = extraFile ? orEmpty(() => readFileSync(extraFile, 'utf8')) : '';
   return [orEmpty(systemRoots) || rootCertificates.join('\n'), extra];

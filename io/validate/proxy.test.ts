@@ -2,7 +2,7 @@
 // the proxy knows the way to the client.
 
 import { createServer } from 'node:http';
-import { connect } from 'node:net';
+import { connect, createServer as createTcpServer } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseNetwork } from '../../core/contract/ip-network.ts';
@@ -72,6 +72,17 @@ test('a redirect to HTTPS goes through the proxy too', async () => {
   };
   assert.equal(await validate('app.test'), { ok: true });
   assert.equal(requests, [`127.0.0.9:${world.httpPort}`, `127.0.0.10:${world.httpsPort}`]);
+});
+
+test('a tunnel that breaks during the TLS handshake fails the attempt, not the process', async () => {
+  for (const how of ['end', 'destroy', 'resetAndDestroy'] as const) {
+    const host = createTcpServer((socket) => {
+      socket.once('data', () => socket.once('data', () => socket[how]()).write(answer));
+    });
+    const proxy = proxyAt(`http://127.0.0.1:${await world.listen(host)}`, []);
+    const request = world.request('tls-alpn-01', 'app.test');
+    expectFailure(await world.validator({ proxy }).validate(request), 'tls', /via proxy failed/);
+  }
 });
 
 test('a bypassed network is reached directly', async () => {

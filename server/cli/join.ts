@@ -19,6 +19,8 @@ import {
 } from '../../io/config/joined.ts';
 import { describeSource } from '../../io/config/secret-source.ts';
 import { checkFormat } from '../../io/config/setting/format.ts';
+import { trustingContext } from '../../io/files/client-tls.ts';
+import { readTlsTrust } from '../../io/files/trust-anchors.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { printable, shellWord } from '../../io/printable.ts';
 import { firstSecret, readSecretFile } from '../ca/cluster-secret-file.ts';
@@ -48,7 +50,9 @@ export async function joinCluster(
   if (obstacle) throw new OperatorError(obstacle);
   // Imported lazily: its HTTP client takes longer to load than other commands take to run.
   const { fetchJoinConfig } = await import('../peer/join-config.ts');
-  const { told, ...way } = await fetchJoinConfig(url, clusterSecret(url));
+  const ownCas = existsSync(DEFAULT_CA.root) ? readTlsTrust(DEFAULT_CA.root) : '';
+  const tls = () => trustingContext(ownCas);
+  const { told, ...way } = await fetchJoinConfig(url, clusterSecret(url), tls);
   if (told) requireFiles(url, told);
   const text = joinedConfig(told ?? UNKNOWN, way);
   const read = readConfig(text, file.path, 'none');

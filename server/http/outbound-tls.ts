@@ -4,10 +4,10 @@
 // stays in use. Never here: validation, which trusts no CA (io/validate/connect.ts).
 
 import { X509Certificate } from 'node:crypto';
-import { createSecureContext, type SecureContext } from 'node:tls';
+import type { SecureContext } from 'node:tls';
 import type { Config } from '../../io/config/index.ts';
 import type { Destination } from '../../io/config/setting/config.ts';
-import { type ClientTls, hostTrust } from '../../io/files/client-tls.ts';
+import { type ClientTls, trustingContext } from '../../io/files/client-tls.ts';
 import { tlsTrust } from '../../io/files/trust-anchors.ts';
 import type { Log } from '../../io/log.ts';
 import { accountOf } from '../../io/operator-error.ts';
@@ -63,9 +63,7 @@ export class OutboundTls {
   }
 
   #context(identity: TlsIdentity | undefined): SecureContext {
-    const context =
-      this.#contexts.get(identity) ??
-      createSecureContext({ ca: [...hostTrust(), this.#ownTrust()], ...identity });
+    const context = this.#contexts.get(identity) ?? trustingContext(this.#ownTrust(), identity);
     this.#contexts.set(identity, context);
     return context;
   }

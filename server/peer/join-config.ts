@@ -6,6 +6,7 @@ import { NODE_ID_HEADER } from '../../io/channel/channel.ts';
 import { concludeJoinRequest, makeJoinRequest } from '../../io/channel/join-config.ts';
 import type { Told, Way } from '../../io/config/joined.ts';
 import { checkFormat } from '../../io/config/setting/format.ts';
+import type { ClientTls } from '../../io/files/client-tls.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { printable } from '../../io/printable.ts';
 import { PeerClient, type PeerResponse } from './https-client.ts';
@@ -29,8 +30,12 @@ export interface JoinConfig extends Way {
 }
 
 /** Rejects with an OperatorError that names the fix. */
-export async function fetchJoinConfig(url: string, clusterSecret: Uint8Array): Promise<JoinConfig> {
-  const client = new PeerClient();
+export async function fetchJoinConfig(
+  url: string,
+  clusterSecret: Uint8Array,
+  tls: ClientTls,
+): Promise<JoinConfig> {
+  const client = new PeerClient(tls);
   const post = async (path: string, body: Uint8Array): Promise<PeerResponse> => {
     const { type, maxBytes, timeoutMs } = GOSSIP_PATHS.settings;
     const headers = { 'Content-Type': type };
