@@ -30,7 +30,7 @@ interface Resource {
 
 const CLIENTS = 3;
 /** Keeps the drill cheap; what matters is that flows are in flight during every change. */
-const PAUSE_MS = 1_000;
+const PAUSE_MS = 1_500;
 const POLL_MS = 100;
 const MAX_POLLS = 600;
 

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { TestCluster } from '../chaos/cluster.ts';
 import { unpackRelease, upgradeNode } from '../chaos/upgrade.ts';
+import { readCommandLine } from '../rig/command-line.ts';
 import { OpensslPki } from '../rig/openssl-pki.ts';
 import { freeStablePort } from '../rig/ports.ts';
 import { Prng } from '../rig/prng.ts';
@@ -24,7 +25,9 @@ const CONSTRAINTS = [
   'policyConstraints=requireExplicitPolicy:0',
 ];
 
-const { from } = parseArgs({ options: { from: { type: 'string' } } }).values;
+const { from } = readCommandLine('Usage: npm run drill -- [--from RELEASE.tgz]', (args) => {
+  return parseArgs({ args: [...args], options: { from: { type: 'string' } } }).values;
+});
 const world = await openWorld(undefined);
 const pki = new OpensslPki(join(world.directory, 'pki'));
 const release = from === undefined ? undefined : unpackRelease(from, world.directory);

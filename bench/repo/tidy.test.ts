@@ -31,7 +31,7 @@ const ROOMS: { readonly [top: string]: string } = {
   io: 'driver store channel identity config validate config/setting files crypto .',
   server: '. cli setup console welcome http admin jobs records node peer issuance-log ca x509 host',
   sim: 'cli hunt play viewer mutants report scenario . kv trace invariant check actor world release plan exhaustive lib',
-  bench: 'repo tests deploy benchmark interop chaos drill crash database load rig',
+  bench: 'repo tests deploy benchmark interop drill chaos crash database load rig',
 };
 
 /** The program joins the server with the simulator, which it loads only when that is asked for. */

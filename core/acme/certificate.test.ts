@@ -70,6 +70,20 @@ test('RFC 8555 §7.4.2: the other chain is linked as alternate, and back; nothin
   assert.ok(full.links.includes(`<${made.url}>;rel="alternate"`));
 });
 
+test('RFC 8555 §7.4.2: a chain to a second root is linked too, and /ca/roots has both', () => {
+  const made = scene();
+  const alternate = { chainPem: 'short chain\n', rootPem: 'new root\n' };
+  const ca = { ...POLICY.cas[0], alternate };
+  made.rig.submit({ kind: 'configure', policy: { ...POLICY, cas: [ca] } });
+  const { links } = made.client.post(path(made.url), undefined);
+  assert.ok(links.includes(`<${made.url}/alternate>;rel="alternate"`));
+  const other = accepted(made.client.post(`${path(made.url)}/alternate`, undefined));
+  assert.ok(other.text.endsWith(`-----\n${alternate.chainPem}`));
+  assert.ok(other.links.includes(`<${made.url}>;rel="alternate"`));
+  const roots = made.rig.request({ method: 'GET', target: '/ca/roots', contentType: '', body: '' });
+  assert.is(roots.response!.body, ca.rootPem + alternate.rootPem);
+});
+
 test('a certificate of a CA that is no longer configured comes with the chain of today', () => {
   const made = scene();
   const ca = { ...POLICY.cas[0], id: 'next', chainPem: 'next chain\n' };

@@ -6,10 +6,11 @@ import { last } from '../crdt/lattice.ts';
 import type { ValueOf } from '../modules.ts';
 import { Cluster, urlOf } from '../testing/cluster.ts';
 import type { Fingerprints } from './contract.ts';
-import { PROTOCOL } from './protocol.ts';
+import { FEATURES, PROTOCOL } from './protocol.ts';
 
-const OPEN = [{ feature: 'settings-check', enabled: true, waitsFor: [] }];
-const closed = (...waitsFor: string[]) => [{ ...OPEN[0], enabled: false, waitsFor }];
+const OPEN = Object.keys(FEATURES).map((feature) => ({ feature, enabled: true, waitsFor: [] }));
+const closed = (...waitsFor: string[]) =>
+  OPEN.map((gate) => ({ ...gate, enabled: false, waitsFor }));
 const SAME = { eab: 'off', names: 'all' };
 
 function three(): Cluster {

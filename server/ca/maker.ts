@@ -41,6 +41,8 @@ export interface CaDoor extends CaHistory {
   readonly random: RandomBytes;
   /** How long to wait for another process that is creating the same CA. Default 10 s. */
   readonly lockWaitMs?: number;
+  /** Peers may have a renewal, so an expired certificate does not stop the CA from opening. */
+  readonly hasPeers?: boolean;
   /** If set, opening any other CA fails. */
   readonly lineage?: Lineage;
 }

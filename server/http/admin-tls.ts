@@ -60,9 +60,13 @@ export class AdminTls {
     const tls = { ...config.tls, certFile: undefined, keyFile: undefined };
     const own = { ...config, baseUrl, formerBaseUrls, tls };
     const clients = (): ServerOptions => {
-      const { chainPem, rootPem = '' } = issuing();
+      const { chainPem, rootPem = '', alternate } = issuing();
       // Browsers offer only client certificates that chain to these, and don't prompt otherwise.
-      return { requestCert: true, rejectUnauthorized: false, ca: chainPem + rootPem };
+      return {
+        requestCert: true,
+        rejectUnauthorized: false,
+        ca: chainPem + rootPem + (alternate?.rootPem ?? ''),
+      };
     };
     const source = identitySource(own, issuing, issued);
     this.#tls = new ListenerTls(own, source, log, clients, isWithdrawn);

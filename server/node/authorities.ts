@@ -184,6 +184,7 @@ export function refuseByClock({ id, keyFile, certFile }: CaConfig, nowMs: number
 function open(config: Config, ca: CaConfig, history: CaHistory, lineage?: Lineage): OpenedCa {
   return openCa(plainConfig(config, ca), {
     nowMs: Date.now(),
+    hasPeers: config.gossip !== undefined,
     random: (length) => new Uint8Array(randomBytes(length)),
     ...history,
     ...(lineage && { lineage }),

@@ -88,10 +88,13 @@ function describe(source: CaSource, opened: OpenedCa, nowMs: number): CaDetails 
   const settings = own ?? config.ca.find(({ isDefault }) => isDefault)!;
   const issuing = issuingOf(opened, nowMs);
   const chain = chainOf(issuing);
-  const addresses = own && caAddresses(config, own);
   const names = attempt('the name', () => commonNamesOf(issuing.issuer.certificate.subject, id));
-  const rootUrl = addresses?.rootUrl ?? caUrl(baseUrl, 'root-der-of', id);
-  const rootCrlUrl = addresses?.rootCrlUrl ?? caUrl(baseUrl, 'root-crl-of', id);
+  // A successor under another root has its own URLs for it.
+  const isSameRoot = issuing.rootPem === opened.rootPem && issuing.alternate === undefined;
+  const owner = isSameRoot ? id : issuing.id;
+  const addresses = own && caAddresses(config, { ...own, id: owner });
+  const rootUrl = addresses?.rootUrl ?? caUrl(baseUrl, 'root-der-of', owner);
+  const rootCrlUrl = addresses?.rootCrlUrl ?? caUrl(baseUrl, 'root-crl-of', owner);
   return {
     id,
     name: (names.ok ? names.value[0] : undefined) ?? id,
