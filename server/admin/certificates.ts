@@ -87,7 +87,7 @@ export const CERTIFICATE_ROUTES: readonly Route[] = [
         type: 'flag',
         optional: true,
         example: true,
-        doc: 'Only unrevoked certificates with a SAN that no later certificate covers.',
+        doc: 'Only unrevoked certificates with a SAN that no later certificate of the same account covers.',
       },
       soonest: {
         type: 'flag',

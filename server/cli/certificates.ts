@@ -209,7 +209,7 @@ function textOf(certificate: CertificateDetails): string {
     ['names', names.join(', ')],
     ['state', `${state}${since}`],
     ['valid', `${momentOf(notBeforeMs)} to ${momentOf(notAfterMs)} UTC`],
-    ['renewed', renewed ? 'yes (newer certificates cover its names)' : 'no'],
+    ['renewed', renewed ? 'yes (by the same account)' : 'no'],
     ['account', account],
     ['order', order],
     ['ca', ca],

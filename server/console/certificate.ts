@@ -86,7 +86,7 @@ function issuanceOf(certificate: WithRequester<CertificateDetails>, viewer: View
     ['Order', account === SERVER ? null : orderLink],
     ['CA', html`<a href="${UI}/cas/${encodeURIComponent(caId)}">${ca}</a>`],
     ['Profile', profile],
-    ['Renewed', renewed ? 'Yes, newer certificates cover all of its names' : 'No'],
+    ['Renewed', renewed ? 'Yes, its account has newer certificates for all of its names' : 'No'],
   ];
 }
 

@@ -67,7 +67,7 @@ export interface CertificateItem {
   readonly ca: string;
   readonly revokedMs: number | null;
   readonly reason: string | null;
-  /** Whether later certificates have all its names. */
+  /** Whether later certificates of its account have all its names. */
   readonly renewed: boolean;
 }
 

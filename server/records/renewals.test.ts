@@ -15,12 +15,14 @@ const SAMPLE: fc.Arbitrary<Sample> = fc
     from: fc.integer({ min: -12, max: -1 }),
     lasts: fc.integer({ min: 1, max: 18 }),
     names: fc.uniqueArray(fc.constantFrom('a', 'b', 'Mixed@c', LONG), { maxLength: 2 }),
+    account: fc.constantFrom('ann', 'ann', 'Ann'),
     isRevoked: fc.integer({ min: 0, max: 4 }).map((draw) => draw === 0),
   })
   .map(({ lasts, ...rest }) => ({ ...rest, to: rest.from + lasts }));
 
 function hasSuccessor(old: Sample, name: string, samples: readonly Sample[]): boolean {
-  return samples.some(({ names, from, to, isRevoked }) => {
+  return samples.some(({ names, account, from, to, isRevoked }) => {
+    if (account !== old.account) return false;
     return names.includes(name) && from > old.from && to > Math.min(old.to, 0) && !isRevoked;
   });
 }

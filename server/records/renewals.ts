@@ -1,8 +1,9 @@
 // Decides which certificates have been renewed: `Renewals` for the rows of a search, `notRenewedAt` for
 // the statistics, which cover all certificates at once.
-// Invariant: a name of a certificate counts as renewed if another certificate has it that was issued
-// later, is not revoked, and expires later or is still valid. (Clients switch between long-lived and
-// short-lived certificates.) Never here: a self-join, which is quadratic when many certificates share a name.
+// Invariant: a name of a certificate counts as renewed if the same account has another certificate for
+// it that was issued later, is not revoked, and expires later or is still valid. (Clients switch between
+// long-lived and short-lived certificates.)
+// Never here: a self-join, which is quadratic when many certificates share a name.
 
 import { isWithin } from '../../core/contract/role.ts';
 import { TERMS } from '../../core/object/search-terms.ts';
@@ -18,6 +19,7 @@ export interface Hit {
 
 /** The fields that the search index does not have. */
 interface Summary {
+  readonly account: string;
   readonly notBeforeMs: number;
   readonly isRevoked: boolean;
 }
@@ -54,11 +56,15 @@ export class Renewals {
     const unread = [...new Set(hits.map(({ id }) => id))].filter((id) => !this.#summaries.has(id));
     for (const id of unread) this.#summaries.set(id, undefined);
     for (const ids of partsOf(unread)) {
-      const sql = `SELECT serial, ca, not_before_ms, status FROM certificates
+      const sql = `SELECT serial, ca, account, not_before_ms, status FROM certificates
         WHERE serial IN (${marks(ids)})`;
-      for (const [id, ca, notBeforeMs, status] of await this.#reader.rows(sql, ids)) {
+      for (const [id, ca, account, notBeforeMs, status] of await this.#reader.rows(sql, ids)) {
         if (typeof ca !== 'string' || !isWithin(this.#cas, ca)) continue;
-        const summary = { notBeforeMs: Number(notBeforeMs), isRevoked: status === 'revoked' };
+        const summary = {
+          account: String(account),
+          notBeforeMs: Number(notBeforeMs),
+          isRevoked: status === 'revoked',
+        };
         this.#summaries.set(String(id), summary);
       }
     }
@@ -91,13 +97,15 @@ export class Renewals {
   /** Sweeps both lists of one name from the latest expiry to the earliest. */
   #renewedBy(successors: readonly Hit[], hits: readonly Hit[]): readonly Hit[] {
     const unseen = successors.toSorted((a, b) => a.atMs - b.atMs);
-    let newestMs = Number.NEGATIVE_INFINITY;
+    /** The latest notBefore so far, by account. */
+    const newest = new Map<string, number>();
     const isRenewed = ({ atMs, id }: Hit): boolean => {
       while (unseen.length > 0 && unseen.at(-1)!.atMs > Math.min(atMs, this.#nowMs)) {
-        const { notBeforeMs, isRevoked } = this.#summaries.get(unseen.pop()!.id)!;
-        if (!isRevoked) newestMs = Math.max(newestMs, notBeforeMs);
+        const { account, notBeforeMs, isRevoked } = this.#summaries.get(unseen.pop()!.id)!;
+        if (!isRevoked) newest.set(account, Math.max(newest.get(account) ?? 0, notBeforeMs));
       }
-      return newestMs > this.#summaries.get(id)!.notBeforeMs;
+      const { account, notBeforeMs } = this.#summaries.get(id)!;
+      return (newest.get(account) ?? 0) > notBeforeMs;
     };
     return hits.toSorted((a, b) => b.atMs - a.atMs).filter(isRenewed);
   }
@@ -110,22 +118,26 @@ export async function hitsOf(reader: Reader, sql: string, values: Sql['values'])
 }
 
 /**
- * The valid certificates that are the newest of one of their names, each once, and whether they are due.
+ * The valid certificates that are their account's newest for a name, each once, and whether they are due.
  * These are the ones that findCertificates lists as not renewed, found without reading any record. The
  * statement ends with two more parameters, for the range of expiry times.
  */
 export function notRenewedAt(nowMs: number): Sql {
   const began = `max(CASE WHEN term = '${TERMS.issued}' THEN at_ms END) OVER (PARTITION BY id)`;
+  const isAccount = `term >= '${TERMS.account}' AND term < 'account;'`;
+  const account = `max(CASE WHEN ${isAccount} THEN term END) OVER (PARTITION BY id)`;
   const sql = `SELECT DISTINCT at_ms, id,
     CASE WHEN 3 * (at_ms - ?) <= at_ms - began_ms THEN 1 ELSE 0 END AS is_due FROM (
-    SELECT at_ms, id, began_ms, rank() OVER (PARTITION BY term ORDER BY began_ms DESC) AS place
-    FROM (SELECT term, at_ms, id, ${began} AS began_ms FROM (
+    SELECT at_ms, id, began_ms,
+      rank() OVER (PARTITION BY term, account ORDER BY began_ms DESC) AS place
+    FROM (SELECT term, at_ms, id, ${began} AS began_ms, ${account} AS account FROM (
       SELECT term, at_ms, id FROM search_terms WHERE term = '${TERMS.issued}'
+      UNION ALL SELECT term, at_ms, id FROM search_terms WHERE ${isAccount} AND at_ms > ?
       UNION ALL SELECT term, at_ms, id FROM search_terms t
         WHERE term >= '${TERMS.name}' AND term < 'name;' AND at_ms > ?
           AND NOT EXISTS (SELECT 1 FROM search_terms gone
             WHERE gone.term = '${TERMS.revoked}' AND gone.at_ms = t.at_ms AND gone.id = t.id)
-    ) terms) dated WHERE term <> '${TERMS.issued}'
+    ) terms) dated WHERE term >= '${TERMS.name}'
   ) ranked WHERE place = 1 AND at_ms >= ? AND at_ms < ?`;
-  return { sql, values: [nowMs, nowMs] };
+  return { sql, values: [nowMs, nowMs, nowMs] };
 }

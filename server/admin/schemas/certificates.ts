@@ -37,7 +37,7 @@ const CERTIFICATE: Members<WithRequester<CertificateItem>> = {
   ca: text('ID of the issuing CA. After a key change, a dot and a key tag follow the ID.'),
   revokedMs: nullable(time('Revocation time')),
   reason: nullable(text('Name of the revocation reason, such as `keyCompromise`.')),
-  renewed: flag('True if later certificates cover all of its SANs.'),
+  renewed: flag('True if later certificates of the same account cover all of its SANs.'),
 };
 
 const TOTAL = object<Total>('Total', 'Number of matches on all pages. Only with `total=true`.', {

@@ -26,7 +26,9 @@ const WEEK = object<Week>('ExpiryWeek', 'Certificates that expire in one week.',
   fromMs: time('Start of the week'),
   untilMs: time('End of the week'),
   ending: integer('Unrevoked certificates that expire in this week.'),
-  notRenewed: integer('How many of `ending` have a SAN that no later certificate covers.'),
+  notRenewed: integer(
+    'How many of `ending` have a SAN that no later certificate of the same account covers.',
+  ),
   due: integer('How many of `notRenewed` are due for renewal now.'),
 });
 
