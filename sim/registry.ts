@@ -3,6 +3,7 @@
 
 import { clients } from './actor/client.ts';
 import { planClients } from './actor/client-plan.ts';
+import { planGrants } from './actor/grants.ts';
 import { planJobs } from './actor/jobs.ts';
 import { operators, planOperators, planRotations } from './actor/operator.ts';
 import { planLogins, planStaff } from './actor/operator-accounts.ts';
@@ -35,6 +36,7 @@ export const PLANNERS: readonly Planner[] = [
   planTasks,
   planJobs,
   planDestruction,
+  planGrants,
 ];
 export const ACTORS: readonly ActorFactory[] = [clients, operators];
 

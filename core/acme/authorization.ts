@@ -7,7 +7,7 @@ import type { Transaction } from '../contract/akamu.ts';
 import { isDevice } from '../contract/device.ts';
 import { type Identifier, isWildcard } from '../contract/identifier.ts';
 import { LIMITS } from '../contract/limits.ts';
-import { issuingCa, type Policy } from '../contract/policy.ts';
+import type { Policy } from '../contract/policy.ts';
 import {
   CHALLENGE_TYPES,
   type ChallengeType,
@@ -19,6 +19,7 @@ import { first, valueOf } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
 import type { JsonObject } from '../lib/json.ts';
 import { formatTime } from '../lib/time.ts';
+import { audit } from '../object/audit-trail.ts';
 import { newObjectId } from '../object/creator.ts';
 import {
   type AuthorizationSpec,
@@ -37,8 +38,10 @@ import { stringMember } from '../web/member.ts';
 import { problem } from '../web/problem.ts';
 import { retryAfterSecs } from './attempts.ts';
 import { readCertifiable } from './gate.ts';
+import { grantingKey } from './grant.ts';
 import { askByMail } from './mail-reply.ts';
 import { recordMembers } from './persistent-record.ts';
+import { caOfChoice, chosenProfile } from './profile.ts';
 import type { Call } from './request.ts';
 import { requireRoom, requireRoomForMail } from './rules.ts';
 import { reusableOf } from './state.ts';
@@ -50,7 +53,8 @@ export function newAuthorization(call: Call): Outcome {
   const payload = signed!.payload;
   if (payload === undefined) throw problem('malformed', 'new-authz requires a payload');
   const holder = signed!.account!;
-  const reading = readCertifiable(policy, issuingCa(policy), holder, payload['identifier']);
+  const ca = caOfChoice(policy, chosenProfile(call, undefined));
+  const reading = readCertifiable(policy, ca, holder, payload['identifier']);
   // §7.4.1: 403 for an identifier that the CA will not issue for.
   if (!reading.ok) {
     const unwilling = reading.problem === 'malformed' ? {} : { status: 403 };
@@ -69,8 +73,13 @@ export function newAuthorization(call: Call): Outcome {
     : undefined;
   const [reused] = reusableAuthorizations(call, account, [reading.value], lastsFor(policy), covers);
   if (reused === undefined) requireRoomForMail(call, holder, [reading.value]);
-  const id =
-    reused ?? createAuthorization(tx, policy, account, reading.value, subdomains, call.web);
+  const grantedBy = reused || subdomains ? undefined : grantingKey(tx, holder, reading.value);
+  const how = { subdomains, grantedBy, asker: call.web };
+  const id = reused ?? createAuthorization(tx, policy, account, reading.value, how);
+  if (grantedBy !== undefined) {
+    const names = reading.value.value;
+    audit(tx, { kind: 'names-granted', account, kid: grantedBy, names, order: undefined });
+  }
   if (reused === undefined && reading.value.type === 'email') askByMail(call, id);
   return answer(201, {
     ...authorizationAnswer(tx, policy, tx.get('authorization', id)!),
@@ -152,32 +161,42 @@ export function lastsFor({ orderExpiryMs, authorizationExpiryMs }: Policy): numb
   return Math.min(orderExpiryMs, authorizationExpiryMs / 2, LIMITS.reuseMinMs);
 }
 
-/** Writes a new pending authorization and returns its id. */
+interface AuthorizationOptions {
+  readonly subdomains?: boolean;
+  /** The EAB key that grants the name. */
+  readonly grantedBy?: string | undefined;
+  /** The request, if this is a pre-authorization (§7.4.1). */
+  readonly asker?: Call['web'];
+}
+
+/** Writes a new authorization, which is pending unless it is granted. Returns its id. */
 export function createAuthorization(
   tx: Transaction,
   policy: Policy,
   account: string,
   identifier: Identifier,
-  subdomains = false,
-  /** The request, if this is a pre-authorization (§7.4.1). */
-  asker?: Call['web'],
+  { subdomains = false, grantedBy, asker }: AuthorizationOptions = {},
 ): string {
   const id = newObjectId(tx);
   const wildcard = isWildcard(identifier);
   const value = wildcard ? identifier.value.slice(2) : identifier.value;
+  const isGranted = grantedBy !== undefined;
   const made = {
     account,
     identifier: { type: identifier.type, value },
     wildcard,
     ...(subdomains && { subdomains }),
+    ...(isGranted && { grantedBy }),
     ...(asker && { alone: { ...(asker.client !== undefined && { client: asker.client }) } }),
     createdMs: tx.now.wallMs,
-    expiresMs: tx.now.wallMs + policy.authorizationExpiryMs,
+    // A granted authorization serves one order only.
+    expiresMs: tx.now.wallMs + (isGranted ? policy.orderExpiryMs : policy.authorizationExpiryMs),
     token: tx.newId() + tx.newId(),
     ...(identifier.type === 'email' && { mailSecret: tx.newId() }),
-    challenges: challengesFor(policy, identifier, subdomains),
+    challenges: isGranted ? [] : challengesFor(policy, identifier, subdomains),
   };
-  tx.create('authorization', id, { made: first(tx.timestamp(), made), status: 'pending' });
+  const status = isGranted ? 'valid' : 'pending';
+  tx.create('authorization', id, { made: first(tx.timestamp(), made), status });
   return id;
 }
 
@@ -293,7 +312,9 @@ function isReusable(
   name?: string,
 ): boolean {
   const authorization = tx.get('authorization', id);
-  if (authorization === undefined) return false;
+  if (authorization === undefined || authorizationSpec(authorization).grantedBy !== undefined) {
+    return false;
+  }
   const method = CHALLENGE_TYPES.find(
     (type) => type === registerMember(authorization, 'validated', 'type'),
   );

@@ -169,7 +169,12 @@ const MADE = { kind: 'create-eab', kid: 'new', secret: text(SECRET), isShared: f
 
 test('a key that is made while the CA runs binds one account, and cannot be made again', () => {
   const rig = new Rig({ policy: { externalAccountRequired: true, eabKeys: KEYS } });
-  assert.equal(accepted(administer(rig, MADE)).body, { kid: 'new', state: 'free' });
+  assert.equal(accepted(administer(rig, MADE)).body, {
+    kid: 'new',
+    state: 'free',
+    grants: [],
+    profile: null,
+  });
   denied(administer(rig, MADE), 409, /exists/, /choose another/);
   denied(administer(rig, { ...MADE, kid: 'key-1' }), 409, /exists/, /choose another/);
   for (const kid of ['a b', '', '.', '..']) {

@@ -2,13 +2,18 @@
 // Invariant: repeating a command changes nothing and returns the current state, and an object is
 // reported as missing only after a sync barrier.
 
+import { featureGate } from '../cluster/features.ts';
 import type { Transaction } from '../contract/akamu.ts';
+import { readGrant } from '../contract/grant.ts';
+import { LIMITS } from '../contract/limits.ts';
 import { fromBase64Url } from '../lib/bytes.ts';
+import type { EabPolicy } from '../object/kinds.ts';
 import { accountStatus } from '../object/records.ts';
 import type { Refusal } from '../runtime/result.ts';
 import { done, peersUnreachable, refusal } from '../runtime/result.ts';
 import { deactivate } from './account.ts';
 import { createKey, revokeKey } from './external-account.ts';
+import { profileFaultForKey } from './profile.ts';
 
 /** The actor that is logged for commands from the local host. */
 export const LOCAL = 'local operator';
@@ -19,17 +24,22 @@ const MIN_SECRET = 32;
 const KID = /^[\x21-\x7e]{1,255}$/;
 /** Browsers remove these from a path, so the web console could not revoke such a key. */
 const STEPS: readonly string[] = ['.', '..'];
+const GRANT_FIX = 'use a name, *.domain, an IP address or a network such as 10.0.0.0/24';
 
-/** Creates an EAB key (RFC 8555 §7.3.4), for one account or for any number. `secret` is base64url. */
-export function createEabKey(
-  tx: Transaction,
-  {
-    kid,
-    secret,
-    isShared,
-  }: { readonly kid: string; readonly secret: string; readonly isShared: boolean },
-  by: string = LOCAL,
-) {
+export interface NewEabKey {
+  readonly kid: string;
+  /** In base64url. */
+  readonly secret: string;
+  /** It is for any number of accounts. */
+  readonly isShared: boolean;
+  /** As the operator typed them. */
+  readonly grants?: readonly string[] | undefined;
+  readonly profile?: string | undefined;
+}
+
+/** Creates an EAB key (RFC 8555 §7.3.4). */
+export function createEabKey(tx: Transaction, key: NewEabKey, by: string = LOCAL) {
+  const { kid, secret, isShared } = key;
   if (!KID.test(kid) || STEPS.includes(kid)) {
     const fix = 'use 1 to 255 printable ASCII characters without spaces, other than "." and ".."';
     return refusal('invalid_request', 'invalid EAB key ID', fix);
@@ -42,15 +52,45 @@ export function createEabKey(
       `send at least ${MIN_SECRET} bytes, base64url-encoded`,
     );
   }
+  const wanted = readEabPolicy(tx, key);
+  if (!wanted.ok) return wanted;
   // If the key ID is in use on another node, one of the two secrets would stop working.
   if (!tx.syncBarrier('a key is bound')) {
     return peersUnreachable('the key ID may be in use on another node');
   }
-  if (!createKey(tx, { kid, content, isShared }, by)) {
+  if (!createKey(tx, { kid, content, isShared }, wanted.value, by)) {
     const fix = 'choose another key ID; used and revoked IDs cannot be reused';
     return refusal('already_exists', 'an EAB key with this ID already exists', fix);
   }
-  return done({ kid, state: isShared ? 'shared' : 'free' });
+  const { grants = [], profile = null } = wanted.value;
+  return done({ kid, state: isShared ? 'shared' : 'free', grants, profile });
+}
+
+function readEabPolicy(tx: Transaction, { kid, grants: typed = [], profile }: NewEabKey) {
+  const grants = new Set<string>();
+  for (const reading of typed.map(readGrant)) {
+    if (!reading.ok)
+      return refusal('invalid_request', `invalid grant: ${reading.reason}`, GRANT_FIX);
+    grants.add(reading.value);
+  }
+  if (grants.size > LIMITS.grants) {
+    const error = `an EAB key can have at most ${LIMITS.grants} grants`;
+    return refusal(
+      'invalid_request',
+      error,
+      'grant a whole domain or network, or use several keys',
+    );
+  }
+  const unusable = profile === undefined ? undefined : profileFaultForKey(tx.policy, profile, kid);
+  if (unusable !== undefined) return refusal('invalid_request', unusable.error, unusable.fix);
+  if ((grants.size > 0 || profile !== undefined) && !featureGate(tx, 'eab-policy').enabled) {
+    const error = 'grants and imposed profiles need support from every node';
+    return refusal('conflict', error, 'upgrade the nodes that `akamu cluster status` waits for');
+  }
+  return done<EabPolicy>({
+    ...(grants.size > 0 && { grants: [...grants] }),
+    ...(profile !== undefined && { profile }),
+  });
 }
 
 export function deactivateAccount(

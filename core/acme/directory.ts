@@ -1,19 +1,46 @@
-// The directory and its metadata (RFC 8555 §7.1.1), and new-nonce (§7.2).
+// The directory and its metadata (RFC 8555 §7.1.1), and new-nonce (§7.2). Each CA and profile has a
+// directory of its own, which differs from the main one only in where orders are placed.
 // Invariant: nothing here touches a record.
 
-import { issuingCa } from '../contract/policy.ts';
+import { caById } from '../contract/policy.ts';
+import { directoryPrefix, type Scope } from '../contract/profile.ts';
 import { answer, type Outcome } from '../web/answer.ts';
+import { problem } from '../web/problem.ts';
 import { offeredRenewal } from './auto-renewal.ts';
 import { issuerDomainNames } from './persistent-record.ts';
-import { offeredProfiles } from './profile.ts';
+import { caOfChoice, offersDefault, profilesIn } from './profile.ts';
 import type { Call } from './request.ts';
 import { offersSubdomains } from './subdomain.ts';
 
+/** Runs a handler for the CA or profile in the URL. Throws if that has no directory. */
+export function scopedBy(member: keyof Scope, run: (call: Call) => Outcome) {
+  return (call: Call): Outcome => {
+    const { policy } = call;
+    const name = call.ids[0]!;
+    const scope = { [member]: name };
+    if (offersDefault(policy, scope) || profilesIn(policy, scope).length > 0) {
+      return run({ ...call, scope });
+    }
+    const detail =
+      member === 'ca' && caById(policy, name) !== undefined
+        ? `the CA "${name}" does not accept orders; ask its operator to define a profile with ca = "${name}"`
+        : `there is no ${member === 'ca' ? 'CA' : member} "${name}"; check the directory URL`;
+    throw problem('malformed', detail, { status: 404, asks: 'nobody' });
+  };
+}
+
 /** GET directory. */
-export function directory({ policy }: Call): Outcome {
+export function directory({ policy, scope = {} }: Call): Outcome {
   const { baseUrl, termsOfServiceUrl, websiteUrl } = policy;
-  const { caaIdentities } = issuingCa(policy);
-  const profiles = offeredProfiles(policy);
+  const offered = profilesIn(policy, scope);
+  const { caaIdentities } = caOfChoice(
+    policy,
+    offersDefault(policy, scope) ? undefined : offered[0],
+  );
+  const profiles = Object.fromEntries(
+    offered.map(({ name, profile }) => [name, profile.description]),
+  );
+  const own = baseUrl + directoryPrefix(scope);
   const renewal = offeredRenewal(policy);
   const meta = {
     ...(termsOfServiceUrl !== undefined && { termsOfService: termsOfServiceUrl }),
@@ -23,7 +50,7 @@ export function directory({ policy }: Call): Outcome {
       issuerDomainNames: issuerDomainNames(policy),
     }),
     externalAccountRequired: policy.externalAccountRequired,
-    ...(profiles !== undefined && { profiles }),
+    ...(offered.length > 0 && { profiles }),
     ...(renewal !== undefined && { 'auto-renewal': renewal }),
     ...(offersSubdomains(policy) && { subdomainAuthAllowed: true }),
   };
@@ -31,8 +58,8 @@ export function directory({ policy }: Call): Outcome {
     body: {
       newNonce: `${baseUrl}/acme/new-nonce`,
       newAccount: `${baseUrl}/acme/new-account`,
-      newOrder: `${baseUrl}/acme/new-order`,
-      newAuthz: `${baseUrl}/acme/new-authz`,
+      newOrder: `${own}/new-order`,
+      newAuthz: `${own}/new-authz`,
       revokeCert: `${baseUrl}/acme/revoke-cert`,
       keyChange: `${baseUrl}/acme/key-change`,
       renewalInfo: `${baseUrl}/acme/renewal-info`,

@@ -12,6 +12,7 @@
 //
 // Invariant: a secret leaves this file only sealed, hashed or as a MAC key.
 
+import { featureGate } from '../cluster/features.ts';
 import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Policy } from '../contract/policy.ts';
@@ -28,15 +29,17 @@ import {
   REMOVED,
   relisted,
 } from '../object/eab-listing.ts';
+import { type EabPolicy, eabPolicyOf } from '../object/kinds.ts';
 import { externalKeyId, registerMember, storedStatus } from '../object/records.ts';
 import type { Page } from '../runtime/module.ts';
 import { parseExternalAccountBinding, verifyExternalAccountBinding } from '../web/jws.ts';
 import { optionalMember } from '../web/member.ts';
 import { problem, STALE } from '../web/problem.ts';
 import type { Call, SignedRequest } from './request.ts';
+import { warnOfOlderNodes } from './rules.ts';
 
 /** The binding as it is stored in an account. */
-export interface Binding {
+export interface Binding extends EabPolicy {
   readonly kid: string;
   readonly jws: Json;
   /** The key was shared, so its use by other accounts does not revoke this one. */
@@ -70,13 +73,26 @@ export function bindExternalAccount(
   if (record !== undefined && isWithdrawn(record)) {
     throw problem('unauthorized', 'the EAB key was revoked; ask for a new one');
   }
-  const made = record?.fields['made'] ?? first(tx.timestamp(), { createdMs: tx.now.wallMs });
-  if (record !== undefined && isForMany(record)) {
-    return { kid: inner.kid, jws: binding, isShared: true };
+  const { grants, profile } = eabPolicyOf(record);
+  if (isUnenforceable(tx, inner.kid, profile)) {
+    const detail =
+      'this EAB key imposes a profile, which not all cluster nodes support yet; ' +
+      "ask the CA's operator to finish upgrading";
+    throw problem('serverInternal', detail, { status: 503 });
   }
+  // Grants belong to the secret that was created with them, not to one from a config file.
+  const isListed = policy.eabKeys.has(inner.kid) || entriesOf(record).length > 0;
+  const bound = {
+    kid: inner.kid,
+    jws: binding,
+    ...(grants && !isListed && { grants }),
+    ...(profile !== undefined && { profile }),
+  };
+  const made = record?.fields['made'] ?? first(tx.timestamp(), { createdMs: tx.now.wallMs });
+  if (record !== undefined && isForMany(record)) return { ...bound, isShared: true };
   if (policy.sharedEabKeys?.has(inner.kid)) {
     tx.put('eab', id, { made, status: 'active' });
-    return { kid: inner.kid, jws: binding, isShared: true };
+    return { ...bound, isShared: true };
   }
   const user = record && registerMember(record, 'used', 'account');
   if (user !== undefined && user !== account) {
@@ -84,25 +100,40 @@ export function bindExternalAccount(
   }
   const used = record?.fields['used'] ?? first(tx.timestamp(), { account });
   tx.put('eab', id, { made, status: 'active', used });
-  return { kid: inner.kid, jws: binding };
+  return bound;
+}
+
+/**
+ * Whether a key imposes a profile that an older node would let its accounts escape. Such a key
+ * registers no accounts, and its secret is not sent to the other nodes.
+ */
+function isUnenforceable(tx: Transaction, kid: string, ownProfile?: string): boolean {
+  const profile = tx.policy.rules?.bindings.get(kid)?.profile ?? ownProfile;
+  return profile !== undefined && !featureGate(tx, 'eab-policy').enabled;
 }
 
 /** Creates a key that is not in a config file; false if the key ID is taken. */
 export function createKey(
   tx: Transaction,
   key: { readonly kid: string; readonly content: Uint8Array; readonly isShared: boolean },
+  { grants, profile }: EabPolicy,
   by: string,
 ): boolean {
   const { kid, content, isShared } = key;
   const id = externalKeyId(tx.primitives, kid);
   if (tx.get('eab', id) !== undefined || tx.policy.eabKeys.has(kid)) return false;
   const at = tx.timestamp();
-  const made = { createdMs: tx.now.wallMs, ...(isShared && { isShared }) };
+  const made = {
+    createdMs: tx.now.wallMs,
+    ...(isShared && { isShared }),
+    ...(grants && { grants }),
+    ...(profile !== undefined && { profile }),
+  };
   const sealed = toBase64Url(
     tx.primitives.seal(tx.node.options.sealingKey, contextOf(id), content),
   );
   tx.put('eab', id, { made: first(at, made), status: 'active', secret: first(at, sealed) });
-  audit(tx, { kind: 'eab-created', kid, by });
+  audit(tx, { kind: 'eab-created', kid, grants: grants?.join(','), profile, by });
   return true;
 }
 
@@ -136,6 +167,7 @@ export function publishKeys(
   cursor: Page,
 ): (Page & { readonly job?: string }) | undefined {
   if (tx.isSingleNode) return undefined;
+  if (cursor.afterId === '') warnOfOlderNodes(tx);
   const { eabKeys } = tx.policy;
   const kids = [...eabKeys.keys()].filter((kid) => kid > cursor.afterId).sort();
   const page = kids.slice(0, LIMITS.selectionPage);
@@ -188,6 +220,7 @@ function publish(tx: Transaction, kid: string, secret: Uint8Array): void {
       fix: 'make the config files match and reload each node, or use a new key ID',
     });
   }
+  if (isUnenforceable(tx, kid)) return;
   // Nodes that do not list the key get its secret from the record.
   const sealed = toBase64Url(tx.primitives.seal(sealingKey, contextOf(id), secret));
   const { secret: original, replacement } = current.fields;

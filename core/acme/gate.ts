@@ -20,9 +20,10 @@ import type { AccountStatus } from '../object/records.ts';
 import { aLabelFault } from './a-label.ts';
 import { refusalOfDevice } from './attestation.ts';
 import { COMPROMISED } from './compromise.ts';
+import { isGranting } from './grant.ts';
 import { refusalOfAddress } from './mail-reply.ts';
 import { caForProfile, profileDenial } from './profile.ts';
-import { ruleAgainst } from './rules.ts';
+import { imposedProfile, ruleAgainst } from './rules.ts';
 
 export interface Denial {
   readonly problem: IssueProblem;
@@ -42,7 +43,15 @@ export interface OrderApplication {
   readonly policy: Policy;
   readonly ca: string;
   readonly identifiers: readonly Identifier[];
-  readonly account: { readonly record: Draft; readonly status: AccountStatus } | undefined;
+  readonly account:
+    | {
+        readonly record: Draft;
+        readonly status: AccountStatus;
+        readonly eabKey?: Draft | undefined;
+      }
+    | undefined;
+  /** The EAB key whose grants replaced a challenge for some of the names. */
+  readonly grantedBy?: string | undefined;
   readonly profile: string | undefined;
   /** As the profile was when the order was created. */
   readonly terms: CertificateTerms | undefined;
@@ -106,11 +115,21 @@ function orderDenial(application: OrderApplication, nowMs: number): Denial | und
   if (account.status !== 'valid') {
     return { problem: 'unauthorized', detail: `the account is ${account.status}` };
   }
+  if (application.grantedBy !== undefined && !isGranting(account.eabKey)) {
+    const detail =
+      "the EAB key that granted this order's names is no longer active; create a new order";
+    return { problem: 'unauthorized', detail };
+  }
   if (identifiers.length === 0) return rejected('the order has no identifiers');
   const issuer = profile === undefined ? ca : caForProfile(ca);
   for (const name of identifiers) {
     const fault = faultIn(name, readCertifiable(policy, issuer, account.record, name));
     if (fault !== undefined) return rejected(fault);
+  }
+  const imposed = imposedProfile(policy, account.record, account.eabKey);
+  if (imposed !== undefined && imposed !== profile) {
+    const detail = `this account must use the profile "${imposed}"; create a new order`;
+    return { problem: 'invalidProfile', detail };
   }
   const unfit =
     profile === undefined ? undefined : profileDenial(policy, profile, account.record, identifiers);

@@ -8,7 +8,14 @@ import type { Policy } from '../contract/policy.ts';
 import type { Draft } from '../crdt/record.ts';
 import { fromBase64Url } from '../lib/bytes.ts';
 import { termOf } from '../object/auto-renewal.ts';
-import { accountStatus, caOf, eabKeyOf, orderSpec, registerMember } from '../object/records.ts';
+import {
+  accountStatus,
+  caOf,
+  eabKeyOf,
+  eabRecordOf,
+  orderSpec,
+  registerMember,
+} from '../object/records.ts';
 import { type Problem, problem } from '../web/problem.ts';
 import { caaQuestions } from './caa.ts';
 import { compromiseOf, compromiseRefusal } from './compromise.ts';
@@ -43,15 +50,19 @@ export function denialOf(
   signedKey?: string,
 ): Denial | undefined {
   const made = orderSpec(order);
-  const { identifiers, profile, terms } = made;
+  const { identifiers, profile, terms, grantedBy } = made;
   const record = tx.get('account', made.account);
-  const account = record && { record, status: accountStatus(tx, record) };
+  const account = record && {
+    record,
+    status: accountStatus(tx, record),
+    eabKey: eabRecordOf(tx, record),
+  };
   const facts = keyOf(tx, order);
   const isCompromised = facts !== undefined && !!compromiseRefusal(tx, signedKey ?? facts.spkiHash);
   const key = facts && { ...facts, isCompromised };
   const ca = caOf(made);
   return gate(
-    { for: 'order', policy, ca, identifiers, account, profile, terms, key },
+    { for: 'order', policy, ca, identifiers, account, profile, terms, grantedBy, key },
     tx.now.wallMs,
   );
 }

@@ -12,6 +12,7 @@ import { first, last, valueOf } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
 import type { Json, JsonObject } from '../lib/json.ts';
 import { formatTime, graceOf } from '../lib/time.ts';
+import { audit } from '../object/audit-trail.ts';
 import { certificatePath, newObjectId } from '../object/creator.ts';
 import {
   authorizationEndMs,
@@ -28,12 +29,13 @@ import { errorObject, type Problem, problem, type Subproblem } from '../web/prob
 import { createAuthorization, lastsFor, reusableAuthorizations } from './authorization.ts';
 import { readAutoRenewal, renewalBody } from './auto-renewal.ts';
 import { readCertifiable } from './gate.ts';
+import { grantingKey } from './grant.ts';
 import { askByMail } from './mail-reply.ts';
 import { readPeriod } from './period.ts';
 import { type Choice, caOfChoice, chosenProfile, mailTerms, requireFitting } from './profile.ts';
-import { replacedCertificate } from './renewal.ts';
+import { isDueRenewal, replacedCertificate } from './renewal.ts';
 import type { Call } from './request.ts';
-import { requireRoom, requireRoomForMail } from './rules.ts';
+import { hasExemptionsLeft, requireRoom, requireRoomForMail } from './rules.ts';
 import { ancestorOf } from './subdomain.ts';
 
 /** POST new-order (§7.4). */
@@ -42,13 +44,12 @@ export function newOrder(call: Call): Outcome {
   const payload = signed!.payload;
   if (payload === undefined) throw problem('malformed', 'new-order requires a payload');
   const account = signed!.account!.id;
-  const choice = chosenProfile(policy, payload, signed!.account!);
+  const choice = chosenProfile(call, optionalString(payload, 'profile'));
   const ca = caOfChoice(policy, choice);
   const ancestors: Ancestors = new Map();
   const identifiers = readIdentifiers(call, ca, payload['identifiers'], ancestors);
   if (choice !== undefined) requireFitting(choice, identifiers);
   requireOneKind(identifiers);
-  requireRoom(call, signed!.account!, identifiers);
   const period = readPeriod(ca, payload, tx.now.wallMs);
   const autoRenewal = readAutoRenewal(policy, ca, payload, tx.now.wallMs);
   const replaces = optionalString(payload, 'replaces');
@@ -56,10 +57,20 @@ export function newOrder(call: Call): Outcome {
     replaces === undefined
       ? undefined
       : replacedCertificate(tx, policy, account, identifiers, replaces);
+  const isExempt =
+    replaced !== undefined && isDueRenewal(policy, replaced, identifiers, tx.now.wallMs);
+  if (!(isExempt && hasExemptionsLeft(call, account, identifiers))) {
+    requireRoom(call, signed!.account!, identifiers);
+  }
   const reused = reusableAuthorizations(call, account, identifiers, lastsFor(policy));
   const fresh = identifiers.filter((_, index) => reused[index] === undefined);
   requireRoomForMail(call, signed!.account!, fresh);
+  const granted = fresh.filter((name) => grantingKey(tx, signed!.account!, name) !== undefined);
+  const grantedBy = granted[0] && grantingKey(tx, signed!.account!, granted[0]);
   const authorizations = identifiers.map((identifier, index) => {
+    if (granted.includes(identifier)) {
+      return createAuthorization(tx, policy, account, identifier, { grantedBy });
+    }
     // An attestation covers one key, so it cannot be reused for another order.
     const held = isDevice(identifier) ? undefined : reused[index];
     return held ?? authorize(call, identifier, ancestors);
@@ -82,12 +93,17 @@ export function newOrder(call: Call): Outcome {
     ...issuerFields(ca, choice, identifiers),
     ...(autoRenewal && { autoRenewal, issuer: ca.id, ca: `${ca.id}:auto-renewal` }),
     ...(call.web.client !== undefined && { client: call.web.client }),
+    ...(grantedBy !== undefined && { grantedBy }),
     ...(replaced && { replaces: replaces!, replaced: replaced.id }),
   };
   tx.create('order', id, { made: first(at, made), status: 'pending' });
   if (replaced !== undefined) {
     const replacing = last(replaced.fields['replacing'], at, { order: id });
     tx.put('certificate', replaced.id, { replacing });
+  }
+  if (grantedBy !== undefined) {
+    const names = granted.map(({ value }) => value).join(',');
+    audit(tx, { kind: 'names-granted', account, kid: grantedBy, names, order: id });
   }
   const body = orderBody(tx, policy, tx.get('order', id)!);
   return answer(201, { body, location: orderUrl(policy, id) });
@@ -229,7 +245,7 @@ function authorize(call: Call, name: Identifier, ancestors: Ancestors): string {
   });
   const domain = { type: 'dns', value: above.domain } as const;
   above.authorization =
-    twin?.authorization ?? createAuthorization(tx, policy, account, domain, true);
+    twin?.authorization ?? createAuthorization(tx, policy, account, domain, { subdomains: true });
   return above.authorization;
 }
 

@@ -4,8 +4,10 @@ import type { CertificateTerms, IssueRequest } from '../contract/issuance.ts';
 import type { Profile } from '../contract/profile.ts';
 import { parseTime } from '../lib/time.ts';
 import { Client, type JsonBody, path } from '../testing/client.ts';
+import { Cluster } from '../testing/cluster.ts';
 import { accepted, refused } from '../testing/expect.ts';
 import { encodeCsr, POLICY, Rig } from '../testing/rig.ts';
+import { boundClient, createKey, KID, registerWithKey, SECRET } from './testing/eab-key.ts';
 
 const HOUR_MS = 3_600_000;
 const TERMS: CertificateTerms = {
@@ -204,6 +206,111 @@ test('of many profiles a refusal names the first ones', () => {
   const client = offering(Object.fromEntries(names.map((name) => [name, profile()])));
   const order = client.order(['a.example.com'], { profile: 'other' });
   refused(order, 'invalidProfile', /offers p10, p11, .*, p19, …$/);
+});
+
+const NAMES = ['a.example.com'];
+const identifiers = [{ type: 'dns', value: 'a.example.com' }];
+const TWO = new Map([
+  ['short', profile()],
+  ['long', profile()],
+]);
+
+function imposing(on: { all?: string; key?: string; account?: readonly [string, string] }) {
+  const rule = (name?: string) => ({ excluded: {}, ...(name && { profile: name }) });
+  const accounts = new Map(on.account && [[on.account[0], rule(on.account[1])]]);
+  return { rules: { ...rule(on.all), bindings: new Map([[KID, rule(on.key)]]), accounts } };
+}
+
+function reload(rig: Rig, changes: object): void {
+  rig.submit({ kind: 'configure', policy: { ...rig.policy, ...changes } });
+}
+
+test('a key cannot impose a profile that is unknown or closed to it', () => {
+  const rig = rigWith({ closed: profile({ allowedBindings: ['other'] }) });
+  assert.match(createKey(rig, { profile: 'short' }).body['fix'], /offers closed$/);
+  assert.match(createKey(rig, { profile: 'closed' }).body['error'], /does not allow this key ID/);
+  accepted(createKey(rig, { kid: 'other', profile: 'closed' }));
+});
+
+test('an imposed profile cannot be escaped by naming none, another, or another directory', () => {
+  const rig = new Rig({ policy: { profiles: TWO } });
+  accepted(createKey(rig, { profile: 'short' }));
+  const client = boundClient(rig);
+  assert.is(client.order(NAMES).body['profile'], 'short');
+  accepted(client.order(NAMES, { profile: 'short' }), 201);
+  const refusal = /must use the profile "short"/;
+  refused(client.order(NAMES, { profile: 'long' }), 'invalidProfile', refusal);
+  refused(client.post('/acme/profile/long/new-order', { identifiers }), 'invalidProfile', refusal);
+  rig.administer({ kind: 'revoke-eab', kid: KID });
+  assert.is(client.order(NAMES).body['profile'], 'short');
+  reload(rig, { profiles: new Map() });
+  refused(client.order(NAMES), 'invalidProfile', refusal);
+});
+
+test("the account's setting overrides its key's, then the key's own profile, then the global one", () => {
+  const rig = rigWith({ all: profile(), own: profile(), key: profile(), account: profile() });
+  accepted(createKey(rig, { profile: 'own' }));
+  const client = boundClient(rig);
+  const given = (on: Parameters<typeof imposing>[0], to = client) => {
+    reload(rig, imposing({ all: 'all', ...on }));
+    return to.order(NAMES).body['profile'];
+  };
+  assert.is(given({}, Client.registered(rig)), 'all');
+  assert.is(given({}), 'own');
+  assert.is(given({ key: 'key' }), 'key');
+  assert.is(given({ key: 'key', account: [client.kid!.split('/').at(-1)!, 'account'] }), 'account');
+});
+
+test('an order from before a profile was imposed cannot be finalized', () => {
+  const client = offering({ short: profile() });
+  const order = client.order(NAMES).body;
+  client.prove(order);
+  reload(client.rig, imposing({ all: 'short' }));
+  refused(client.finalize(order), 'invalidProfile', /must use the profile "short"/);
+});
+
+test('while the cluster has an older node, a key that imposes a profile is of no use on any node', () => {
+  const cluster = new Cluster(['a', 'b'], { policy: { profiles: TWO } });
+  cluster.protocols.set('b', 0);
+  cluster.restart('b', {});
+  cluster.run(4);
+  const [a, b] = [cluster.rig('a'), cluster.rig('b')];
+  assert.is(createKey(a, { profile: 'short' }).status, 409);
+  reload(a, { eabKeys: new Map([[KID, SECRET]]), ...imposing({ key: 'short' }) });
+  cluster.run(2);
+  refused(registerWithKey(new Client(a)), 'serverInternal', /finish upgrading/, 503);
+  refused(registerWithKey(new Client(b)), 'unauthorized', /unknown/);
+  assert.ok(a.logs.some(({ message }) => /older nodes do not enforce/.test(message)));
+});
+
+test("a profile's directory gives that profile to clients that name none", () => {
+  const client = offering({ short: profile(), long: profile({ allowedBindings: ['other'] }) });
+  const { newOrder, newAccount, meta } = client.get('/acme/profile/short/directory').body;
+  assert.equal(meta.profiles, { short: 'six days' });
+  assert.is(newAccount, client.get('/acme/directory').body['newAccount']);
+  assert.is(client.post(path(newOrder), { identifiers }).body['profile'], 'short');
+  const other = client.post(path(newOrder), { identifiers, profile: 'long' });
+  refused(other, 'invalidProfile', /this directory offers short$/);
+  const closed = client.post('/acme/profile/long/new-order', { identifiers });
+  refused(closed, 'invalidProfile', /not allowed to use/);
+  refused(client.get('/acme/profile/none/directory'), 'malformed', /no profile "none"/, 404);
+});
+
+test("a CA's directory gives the first of its profiles that the account may use", () => {
+  const [ca] = POLICY.cas;
+  const cas = [ca, { ...ca, id: 'lab.2', successorOf: 'lab' }, { ...ca, id: 'retired' }];
+  const closed = profile({ allowedBindings: ['other'] }, { ca: 'lab.2' });
+  const lab = profile({}, { ca: 'lab.2' });
+  const client = offering({ short: profile(), closed, lab }, { cas });
+  const { newOrder, meta } = client.get('/acme/lab/directory').body;
+  assert.equal(Object.keys(meta.profiles), ['closed', 'lab']);
+  assert.is(client.post(path(newOrder), { identifiers }).body['profile'], 'lab');
+  const standard = accepted(client.post('/acme/default/new-order', { identifiers }), 201);
+  assert.is(standard.body['profile'], undefined);
+  refused(client.get('/acme/retired/directory'), 'malformed', /define a profile with ca/, 404);
+  refused(client.post('/acme/none/new-order', { identifiers }), 'malformed', /no CA "none"/, 404);
+  reload(client.rig, { profiles: new Map([['closed', closed]]) });
+  refused(client.post(path(newOrder), { identifiers }), 'invalidProfile', /not allowed to use/);
 });
 
 test.run();

@@ -1,50 +1,93 @@
 // Profiles (draft-ietf-acme-profiles): what the directory offers and how an order selects one.
-// Certificate contents are in server/ca. Invariant: an order gets the profile it requests or is
-// rejected. An order that requests none is handled as if there were no profiles.
+// Certificate contents are in server/ca. Invariant: an order gets the profile that it requests or is
+// rejected, and no directory offers an account more than the main one does.
 
 import { type Identifier, identifierKey } from '../contract/identifier.ts';
 import { type CertificateTerms, MAIL_PURPOSE } from '../contract/issuance.ts';
-import { type CaPolicy, issuingCa, type Policy } from '../contract/policy.ts';
-import type { Profile } from '../contract/profile.ts';
+import { type CaPolicy, caById, issuingCa, type Policy } from '../contract/policy.ts';
+import type { Profile, Scope } from '../contract/profile.ts';
 import { compareText } from '../crdt/canonical.ts';
 import type { Draft } from '../crdt/record.ts';
-import type { JsonObject } from '../lib/json.ts';
-import { registerMember } from '../object/records.ts';
-import { optionalString } from '../web/member.ts';
+import { eabRecordOf, registerMember } from '../object/records.ts';
 import { type Problem, problem } from '../web/problem.ts';
+import type { Call } from './request.ts';
+import { imposedProfile } from './rules.ts';
 
 /** The maximum number of profile names in an error message. */
-const TOLD = 10;
+const MAX_LISTED = 10;
 
 export interface Choice {
   readonly name: string;
   readonly profile: Profile;
 }
 
-/** Name and description of each profile (§3); undefined where there is none. */
-export function offeredProfiles({ profiles }: Policy): JsonObject | undefined {
-  if (profiles === undefined || profiles.size === 0) return undefined;
-  return Object.fromEntries([...profiles].map(([name, { description }]) => [name, description]));
+/** The profiles of a directory, in the order of the config file. */
+export function profilesIn(policy: Policy, { ca, profile: only }: Scope): readonly Choice[] {
+  return [...(policy.profiles ?? [])]
+    .filter(([name]) => only === undefined || name === only)
+    .filter(([, { terms }]) => ca === undefined || configuredId(policy, terms.ca) === ca)
+    .map(([name, profile]) => ({ name, profile }));
 }
 
-/** The requested profile (§4), if any. Throws if it is unknown or the account may not use it. */
-export function chosenProfile(
-  policy: Policy,
-  payload: JsonObject,
-  account: Draft,
-): Choice | undefined {
-  const name = optionalString(payload, 'profile');
-  if (name === undefined) return undefined;
-  const profile = policy.profiles?.get(name);
-  if (profile === undefined) {
-    const known = [...(policy.profiles?.keys() ?? [])].sort(compareText);
-    const offer = known.length === 0 ? 'none' : known.slice(0, TOLD).join(', ');
-    const more = known.length > TOLD ? ', …' : '';
-    const detail = `unknown profile "${name.slice(0, 100)}"; this server offers ${offer}${more}`;
+/** Whether a directory offers the default certificate, which only the default CA issues. */
+export function offersDefault(policy: Policy, { ca, profile }: Scope): boolean {
+  const isDefaultCa = ca === undefined || ca === configuredId(policy, issuingCa(policy).id);
+  return isDefaultCa && profile === undefined;
+}
+
+/**
+ * The profile of a new order: the imposed one, the requested one (§4) or the directory's. Throws if
+ * they contradict each other, or if the profile is unknown or the account may not use it.
+ */
+export function chosenProfile(call: Call, requested: string | undefined): Choice | undefined {
+  const { tx, policy, scope = {} } = call;
+  const account = call.signed!.account!;
+  const imposed = imposedProfile(policy, account, eabRecordOf(tx, account));
+  const name = imposed ?? requested;
+  if (name === undefined && offersDefault(policy, scope)) return undefined;
+  const offered = profilesIn(policy, scope);
+  const choice =
+    name === undefined
+      ? (offered.find(({ profile }) => mayChoose(profile, account)) ?? offered[0]!)
+      : offered.find((each) => each.name === name);
+  if (imposed !== undefined && (choice === undefined || (requested ?? imposed) !== imposed)) {
+    const missing = choice === undefined ? ', which this directory does not offer' : '';
+    throw problem('invalidProfile', `this account must use the profile "${imposed}"${missing}`);
+  }
+  if (choice === undefined) {
+    const where = call.scope === undefined ? 'server' : 'directory';
+    const detail = `unknown profile "${name!.slice(0, 100)}"; this ${where} offers ${namesOf(offered)}`;
     throw problem('invalidProfile', detail);
   }
-  if (mayChoose(profile, account)) return { name, profile };
-  throw problem('invalidProfile', notAdmitted(name));
+  if (mayChoose(choice.profile, account)) return choice;
+  throw problem('invalidProfile', notAdmitted(choice.name));
+}
+
+/** Why a new EAB key cannot impose this profile; undefined if it can. */
+export function profileFaultForKey(
+  policy: Policy,
+  name: string,
+  kid: string,
+): { readonly error: string; readonly fix: string } | undefined {
+  const profile = policy.profiles?.get(name);
+  if (profile === undefined) {
+    const fix = `define it in the config file; this server offers ${namesOf(profilesIn(policy, {}))}`;
+    return { error: `unknown profile "${name.slice(0, 100)}"`, fix };
+  }
+  if (!isRestricted(profile) || profile.allowedBindings.includes(kid)) return undefined;
+  const fix = "choose a key ID, add it to the profile's allowed_bindings, and reload";
+  return { error: `the profile "${name}" does not allow this key ID`, fix };
+}
+
+function namesOf(choices: readonly Choice[]): string {
+  const names = choices.map(({ name }) => name).sort(compareText);
+  const more = names.length > MAX_LISTED ? ', …' : '';
+  return names.length === 0 ? 'none' : names.slice(0, MAX_LISTED).join(', ') + more;
+}
+
+/** A CA keeps its directory after a re-key. */
+function configuredId(policy: Policy, id: string): string {
+  return caById(policy, id)?.successorOf ?? id;
 }
 
 /** Throws if the profile does not allow one of the names (§4). */
@@ -126,8 +169,13 @@ export function mailTerms({ id, validityMs }: CaPolicy): CertificateTerms {
   };
 }
 
-function mayChoose({ allowedBindings, allowedAccounts }: Profile, account: Draft): boolean {
-  if (allowedBindings.length === 0 && allowedAccounts.length === 0) return true;
+function isRestricted({ allowedBindings, allowedAccounts }: Profile): boolean {
+  return allowedBindings.length + allowedAccounts.length > 0;
+}
+
+function mayChoose(profile: Profile, account: Draft): boolean {
+  if (!isRestricted(profile)) return true;
+  const { allowedBindings, allowedAccounts } = profile;
   const kid = registerMember(account, 'eab', 'kid');
   const isBound = typeof kid === 'string' && allowedBindings.includes(kid);
   return isBound || allowedAccounts.includes(account.id);

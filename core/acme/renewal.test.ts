@@ -1,8 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { LIMITS } from '../contract/limits.ts';
 import { fromHex, toBase64Url } from '../lib/bytes.ts';
 import { DAY_MS } from '../lib/time.ts';
-import { Client, path, serialIn } from '../testing/client.ts';
+import { Client, serialIn } from '../testing/client.ts';
 import { refused } from '../testing/expect.ts';
 import { POLICY, Rig } from '../testing/rig.ts';
 
@@ -86,25 +87,47 @@ test('RFC 9773 §5: an order that replaces a certificate says so, and takes its 
   const { client, id } = issued();
   const order = client.order(['a.example.com'], { replaces: id }).body;
   assert.is(order['replaces'], id);
-  const early = client.order(['a.example.com'], { replaces: id });
-  refused(early, 'alreadyReplaced', /is already replacing/);
   assert.is(client.finalize(order).body['status'], 'valid');
   const again = client.order(['a.example.com'], { replaces: id });
   assert.is(again.status, 409);
   assert.match(again.body['type'], /:alreadyReplaced$/);
 });
 
-test('RFC 9773 §5: an order that came to nothing leaves the certificate to the next one', () => {
+test('RFC 9773 §5: an abandoned order does not block the next, but a finalized one does', () => {
   const { rig, client, id } = issued();
   rig.advance(80 * 86_400_000);
-  const order = client.order(['a.example.com'], { replaces: id }).body;
-  refused(
-    client.order(['a.example.com'], { replaces: id }),
-    'alreadyReplaced',
-    /already replacing/,
-  );
-  assert.is(client.post(path(order['authorizations'][0]), { status: 'deactivated' }).status, 200);
-  assert.is(client.order(['a.example.com'], { replaces: id }).status, 201);
+  const renew = () => client.order(['a.example.com'], { replaces: id });
+  assert.is(renew().body['status'], 'pending');
+  client.prove(renew().body);
+  const last = renew().body;
+  assert.is(last['status'], 'ready');
+  rig.issuer = () => undefined;
+  assert.throws(() => client.finalize(last), /is waiting/);
+  refused(renew(), 'alreadyReplaced', /already replacing/);
+});
+
+/** An account that has reached all of its rate limits with its first certificate. */
+function limited() {
+  const limits = { ordersPerHour: 1, nameOrdersPerHour: 1 };
+  const rules = { excluded: {}, bindings: new Map(), accounts: new Map(), ...limits };
+  const { rig, client, id } = issued(new Rig({ policy: { rules } }));
+  const renew = (...more: string[]) => client.order(['a.example.com', ...more], { replaces: id });
+  return { rig, renew };
+}
+
+test('RFC 9773 §5: a renewal is exempt from rate limits once its window opens', () => {
+  const { rig, renew } = limited();
+  refused(renew(), 'rateLimited', /1 orders/);
+  rig.advance(61 * 86_400_000);
+  for (let i = 0; i < 3; i++) assert.is(renew().status, 201);
+  refused(renew('b.example.com'), 'rateLimited', /1 orders/);
+});
+
+test('an account cannot place exempt renewals without end', () => {
+  const { rig, renew } = limited();
+  rig.advance(61 * 86_400_000);
+  for (let i = 0; i < LIMITS.exemptRenewals; i++) assert.is(renew().status, 201);
+  refused(renew(), 'rateLimited', /1 orders/);
 });
 
 test('RFC 9773 §5: a certificate is replaced by one that shares a name with it', () => {

@@ -1,6 +1,6 @@
 // ACME renewal information (RFC 9773): when a certificate is best renewed, and which certificate
-// an order replaces. Invariant: a certificate is replaced by one order at most, the first that was
-// finalized.
+// an order replaces. A new order takes the place of one that was never finalized.
+// Invariant: a certificate is replaced by one order at most, the first that was finalized.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { type Identifier, identifierKey } from '../contract/identifier.ts';
@@ -12,7 +12,6 @@ import { recallOf } from '../object/recall.ts';
 import {
   certificateSpec,
   issuedCertificate,
-  orderStatus,
   registerMember,
   storedStatus,
 } from '../object/records.ts';
@@ -42,7 +41,7 @@ export function renewalInformation({ tx, policy, ids }: Call): Outcome {
 
 /**
  * The certificate that a new order replaces (§5). Throws malformed unless it belongs to the account
- * and shares a name with the order, and alreadyReplaced if another order came first.
+ * and shares a name with the order, and alreadyReplaced if another order has been finalized.
  */
 export function replacedCertificate(
   tx: Transaction,
@@ -55,7 +54,7 @@ export function replacedCertificate(
   if (certificate === undefined || certificateSpec(certificate).account !== account) {
     throw problem('malformed', '"replaces" does not identify a certificate of this account', STALE);
   }
-  const names = new Set(certificateSpec(certificate).identifiers.map(identifierKey));
+  const names = namesOf(certificate);
   if (!identifiers.some((identifier) => names.has(identifierKey(identifier)))) {
     throw problem(
       'malformed',
@@ -67,10 +66,26 @@ export function replacedCertificate(
   }
   const open = registerMember(certificate, 'replacing', 'order');
   const order = open === undefined ? undefined : tx.get('order', String(open));
-  if (order !== undefined && orderStatus(tx, order) !== 'invalid') {
+  if (order !== undefined && ['processing', 'valid'].includes(storedStatus(order, 'status'))) {
     throw problem('alreadyReplaced', `order ${order.id} is already replacing this certificate`);
   }
   return certificate;
+}
+
+/** Whether an order renews a certificate whose window has opened, and adds no names to it (§5). */
+export function isDueRenewal(
+  policy: Policy,
+  certificate: Draft,
+  identifiers: readonly Identifier[],
+  nowMs: number,
+): boolean {
+  const names = namesOf(certificate);
+  const isDue = suggestedWindow(policy, certificate, nowMs).startMs <= nowMs;
+  return isDue && identifiers.every((identifier) => names.has(identifierKey(identifier)));
+}
+
+function namesOf(certificate: Draft): ReadonlySet<string> {
+  return new Set(certificateSpec(certificate).identifiers.map(identifierKey));
 }
 
 /** A cap on Retry-After, so that clients do not miss the window of a short-lived certificate. */

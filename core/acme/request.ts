@@ -9,6 +9,7 @@ import type { Transaction } from '../contract/akamu.ts';
 import type { WebRequest } from '../contract/input.ts';
 import type { Policy } from '../contract/policy.ts';
 import type { KeyFacts } from '../contract/primitives.ts';
+import type { Scope } from '../contract/profile.ts';
 import type { Draft } from '../crdt/record.ts';
 import { assert } from '../lib/assert.ts';
 import type { JsonObject } from '../lib/json.ts';
@@ -157,6 +158,8 @@ export interface Call {
   readonly web: WebRequest;
   /** Variable segments of the path, in order. */
   readonly ids: readonly string[];
+  /** Set if the request's URL belongs to the directory of a CA or a profile. */
+  readonly scope?: Scope;
   readonly query: ReadonlyMap<string, string>;
   /** Set if and only if the request is a POST. */
   readonly signed: SignedRequest | undefined;

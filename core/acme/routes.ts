@@ -8,6 +8,7 @@ import { CA_PATHS } from '../contract/ca-paths.ts';
 import type { WebResponse } from '../contract/effect.ts';
 import type { WebRequest } from '../contract/input.ts';
 import { LIMITS } from '../contract/limits.ts';
+import { directoryPrefix } from '../contract/profile.ts';
 import { slot } from '../runtime/context.ts';
 import type { Outcome as TaskOutcome } from '../runtime/module.ts';
 import type { Memory } from '../runtime/transaction.ts';
@@ -42,7 +43,7 @@ import {
 import { certificateStatus } from './certificate-status.ts';
 import { respondToChallenge } from './challenge.ts';
 import { chainCrls, revocationList } from './crl.ts';
-import { directory, newNonce } from './directory.ts';
+import { directory, newNonce, scopedBy } from './directory.ts';
 import { finalizeOrder } from './finalize.ts';
 import { changeKey } from './key-change.ts';
 import { newOrder } from './order.ts';
@@ -102,6 +103,21 @@ const ROUTES: readonly Route[] = [
   open('root-crl-of', CA_PATHS['root-crl-of'], rootList),
   open('chain', CA_PATHS.chain, issuerChain),
   open('status', CA_PATHS['status-of'], certificateStatus, 'records'),
+  // Last, so that a CA's ID cannot hide another route.
+  ...(['ca', 'profile'] as const).flatMap((member) => {
+    const prefix = directoryPrefix({ [member]: '*' }).slice(1);
+    return [
+      open('directory', `${prefix}/directory`, scopedBy(member, directory)),
+      signed('new-order', `${prefix}/new-order`, 'account', 'post', scopedBy(member, newOrder)),
+      signed(
+        'new-authz',
+        `${prefix}/new-authz`,
+        'account',
+        'post',
+        scopedBy(member, newAuthorization),
+      ),
+    ];
+  }),
 ];
 
 const SEGMENT = /^[A-Za-z0-9_.-]{1,128}$/;
@@ -128,7 +144,7 @@ const BY_LENGTH: ReadonlyMap<number, readonly Route[]> = new Map(
 );
 
 /** Names of all routes, for metrics. */
-export const ROUTE_NAMES: readonly string[] = [...ROUTES.map((route) => route.name), 'none'];
+export const ROUTE_NAMES: readonly string[] = [...new Set(ROUTES.map(({ name }) => name)), 'none'];
 
 /** Whether the response depends on replicated records. */
 export function asksForRecords({ method, target }: WebRequest): boolean {

@@ -82,9 +82,16 @@ test('an order that was refused does not count, and looking at orders does not e
   refused(client.order(['a.example.com']), 'rateLimited', /2 orders/);
 });
 
-test('the orders for a name count together, of whatever accounts', () => {
+test("unproven orders use up a name's limit for their own account only", () => {
+  const other = Client.registered(new Rig(rules({ nameOrdersPerHour: 2 })));
+  for (let i = 0; i < 2; i++) accepted(other.order(['a.example.com']), 201);
+  refused(other.order(['a.example.com']), 'rateLimited', /"a.example.com"/);
+  accepted(Client.registered(other.rig).order(['a.example.com']), 201);
+});
+
+test('the certificates for a name count together, whichever accounts ordered them', () => {
   const rig = new Rig(rules({ nameOrdersPerHour: 2 }));
-  for (let i = 0; i < 2; i++) accepted(Client.registered(rig).order(['a.example.com']), 201);
+  for (let i = 0; i < 2; i++) Client.registered(rig).certificate(['a.example.com']);
   const late = Client.registered(rig);
   refused(
     late.order(['b.example.com', 'a.example.com']),
@@ -111,12 +118,7 @@ test('RFC 8555 §7.4.1: authorizations without an order count too, and leave roo
     /account has reached its rate limit of 2 authorizations/,
   );
   accepted(authorize(two, 'a.example.com'), 201);
-  refused(
-    authorize(two, 'a.example.com'),
-    'rateLimited',
-    /"a.example.com" has reached its rate limit of 3 auth/,
-  );
-  accepted(authorize(two, 'b.example.com'), 201);
+  accepted(authorize(two, 'a.example.com'), 201);
   accepted(authorize(three, 'b.example.com'), 201);
   refused(
     authorize(three, 'c.example.com'),

@@ -1,8 +1,11 @@
-// Name policy and rate limits (RFC 8555 §6.6). The counters are in core/object/rates.ts.
+// Name policy, imposed profiles and rate limits (RFC 8555 §6.6). The counters are in core/object/rates.ts.
 // Invariant: an account never gets a name that any of its rules denies, and a rateLimited error
 // says when to retry.
 
+import { featureGate } from '../cluster/features.ts';
+import type { Transaction } from '../contract/akamu.ts';
 import { type Identifier, identifierKey } from '../contract/identifier.ts';
+import { LIMITS } from '../contract/limits.ts';
 import { domainOf, mailboxOf } from '../contract/mail-address.ts';
 import { objectionTo } from '../contract/name-constraints.ts';
 import type { Policy } from '../contract/policy.ts';
@@ -10,7 +13,8 @@ import type { Rules } from '../contract/rules.ts';
 import type { Last } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
 import { DAY_MS } from '../lib/time.ts';
-import { ALONE, type RateKey } from '../object/rates.ts';
+import { ACCOUNT, eabPolicyOf } from '../object/kinds.ts';
+import { ALONE, nameRateKey, type RateKey } from '../object/rates.ts';
 import { registerMember } from '../object/records.ts';
 import { type Problem, problem } from '../web/problem.ts';
 import type { Call } from './request.ts';
@@ -23,6 +27,33 @@ function rulesFor({ rules }: Policy, account: Draft): readonly Rules[] {
   const own = rules.accounts.get(account.id);
   const bound = typeof kid === 'string' ? rules.bindings.get(kid) : undefined;
   return [own, bound, rules].filter((one) => one !== undefined);
+}
+
+/**
+ * The profile that all of an account's orders must have, if any. The config file overrides what its EAB
+ * key was created with. An account has its own copy of that, unless an older node registered it.
+ */
+export function imposedProfile(
+  policy: Policy,
+  account: Draft,
+  eabKey: Draft | undefined,
+): string | undefined {
+  const own = rulesFor(policy, account).find((one) => one !== policy.rules && one.profile);
+  const ofKey = ACCOUNT.read(account, 'eab')?.profile ?? eabPolicyOf(eabKey).profile;
+  return own?.profile ?? ofKey ?? policy.rules?.profile;
+}
+
+/** Logs a warning if the config file imposes a profile that some nodes cannot know about. */
+export function warnOfOlderNodes(tx: Transaction): void {
+  const { rules } = tx.policy;
+  const all =
+    rules === undefined ? [] : [rules, ...rules.bindings.values(), ...rules.accounts.values()];
+  const { waitsFor } = featureGate(tx, 'eab-policy');
+  if (waitsFor.length === 0 || all.every(({ profile }) => profile === undefined)) return;
+  tx.log('warn', 'acme', '[policy] imposes a profile, which older nodes do not enforce', {
+    nodes: waitsFor.join(', '),
+    fix: 'upgrade them or keep clients away from them; then reload this node',
+  });
 }
 
 /** Why an account may not order a name; undefined when it may. */
@@ -46,6 +77,7 @@ export function ruleAgainst(policy: Policy, account: Draft, name: Identifier): s
 
 /**
  * Throws rateLimited if the account, a name or the client has reached its hourly limit of orders.
+ * Other accounts count against a name only with their certificates, because anyone can place an order.
  * Pre-authorizations have the same limits but are counted separately.
  */
 export function requireRoom(
@@ -66,7 +98,10 @@ export function requireRoom(
   if (ofAccount > 0)
     throw tooMany(`this account has reached its rate limit of ${perAccount} ${what}`, ofAccount);
   for (const name of names) {
-    const ms = wait(`name ${of}${identifierKey(name)}`, rules.nameOrdersPerHour);
+    const ms = Math.max(
+      wait(nameRateKey(of + account.id, name), rules.nameOrdersPerHour),
+      wait(`issued ${identifierKey(name)}`, rules.nameOrdersPerHour),
+    );
     if (ms > 0)
       throw tooMany(
         `"${name.value}" has reached its rate limit of ${rules.nameOrdersPerHour} ${what}`,
@@ -80,6 +115,18 @@ export function requireRoom(
       `${web.client} has reached its rate limit of ${rules.clientOrdersPerHour} ${what}`,
       ofClient,
     );
+}
+
+/** An account can make its own certificates due, by revoking them, so exemptions are limited too. */
+export function hasExemptionsLeft(
+  { tx }: Call,
+  account: string,
+  names: readonly Identifier[],
+): boolean {
+  return names.every((name) => {
+    const key = nameRateKey(account, name);
+    return ratesOf(tx.node).waitMs(key, LIMITS.exemptRenewals, tx.now.monoMs) === 0;
+  });
 }
 
 /** Throws rateLimited if the client has reached its hourly limit of new accounts. */

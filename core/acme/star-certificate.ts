@@ -157,7 +157,7 @@ function renew(
   { id, before }: { readonly id: string; readonly before: string | undefined },
 ): Problem | undefined {
   const made = orderSpec(order);
-  const { account, identifiers, authorizations, profile, terms } = made;
+  const { account, identifiers, authorizations, profile, terms, grantedBy } = made;
   const ca = issuerInPlaceOf(policy, caOf(made));
   if (ca === undefined) {
     const detail = `this order's CA "${caOf(made)}" is not loaded`;
@@ -178,6 +178,7 @@ function renew(
     ca: profile === undefined ? ca.id : `${ca.id}:${profile}`,
     ...(profile !== undefined && { profile }),
     ...(terms !== undefined && { terms: { ...terms, ca: ca.id } }),
+    ...(grantedBy !== undefined && { grantedBy }),
     renewalOf: order.id,
     ...(before !== undefined && { replaced: before }),
   };

@@ -24,10 +24,11 @@ interface Fields {
   'account-deactivated': { account: string } & Actor;
   'account-contact-changed': { account: string };
   'account-key-changed': { account: string };
-  'eab-created': { kid: string } & By;
+  'eab-created': { kid: string; grants: string | undefined; profile: string | undefined } & By;
   'eab-revoked': { kid: string } & By;
   'eab-listed': { kid: string };
   'eab-disabled': { kid: string };
+  'names-granted': { account: string; kid: string; names: string; order: string | undefined };
   'attestation-accepted': Attestation & { format: string };
   'attestation-rejected': Attestation & { detail: string };
   'mail-reply-accepted': MailReply & MaybeBy;
@@ -125,6 +126,8 @@ const EVENTS = {
     'account-contact-changed': ['info', 'acme', 'account contact changed',
       'acme: account contact changed'],
     'account-key-changed': ['info', 'acme', 'account key changed', 'acme: account key changed'],
+    'names-granted': ['info', 'acme', 'names authorized by a grant',
+      'acme: names authorized by a grant'],
     'attestation-accepted': ['debug', 'acme', 'device attestation accepted',
       'acme: device attestation accepted'],
     'attestation-rejected': ['info', 'acme', 'device attestation rejected',

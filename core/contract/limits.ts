@@ -89,6 +89,10 @@ export const LIMITS = {
   contacts: 10,
   /** Length of one contact URL, characters. */
   contactLength: 320,
+  /** The names and networks that one EAB key can grant. */
+  grants: 100,
+  /** Orders by one account for one name in an hour, up to which due renewals skip rate limits. */
+  exemptRenewals: 100,
   /** Authorizations examined per account and name when searching for one to reuse. */
   reuseCandidates: 10,
   /** The remaining lifetime that an authorization needs for reuse, unless orders expire sooner. */

@@ -20,3 +20,16 @@ export interface Profile {
   readonly allowedBindings: readonly string[];
   readonly allowedAccounts: readonly string[];
 }
+
+/** The CA or the profile that a directory is for. The main directory has neither. */
+export interface Scope {
+  /** The ID of a configured CA. */
+  readonly ca?: string;
+  readonly profile?: string;
+}
+
+/** The path that a directory shares with its new-order and new-authz URLs. */
+export function directoryPrefix({ ca, profile }: Scope): string {
+  if (profile !== undefined) return `/acme/profile/${profile}`;
+  return ca === undefined ? '/acme' : `/acme/${ca}`;
+}

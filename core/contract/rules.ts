@@ -10,6 +10,8 @@ export interface Rules {
   readonly excluded: Subtrees;
   /** Per account. If absent, less specific rules apply, or else there is no limit. */
   readonly ordersPerHour?: number;
+  /** The profile of every order. If absent, less specific rules apply, or else the client chooses. */
+  readonly profile?: string;
 }
 
 /** The global rules, with their overrides. */
@@ -18,7 +20,7 @@ export interface OrderRules extends Rules {
   readonly bindings: ReadonlyMap<string, Rules>;
   /** By account id. */
   readonly accounts: ReadonlyMap<string, Rules>;
-  /** Orders for one name, across all accounts. */
+  /** For one name: orders by each account, and certificates issued to all accounts together. */
   readonly nameOrdersPerHour?: number;
   /** Orders and new accounts from one address. */
   readonly clientOrdersPerHour?: number;

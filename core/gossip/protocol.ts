@@ -16,6 +16,8 @@ export const FEATURES = {
   'settings-check': 1,
   /** Chain records, which give a CA a new chain or root (core/ca/files.ts). */
   'ca-chains': 1,
+  /** EAB keys grant names and impose profiles. */
+  'eab-policy': 1,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -13,7 +13,7 @@ import type { OfferedType } from '../contract/validation.ts';
 import type { Columns } from '../crdt/columns.ts';
 import { field, kind } from '../crdt/kind.ts';
 import { valueOf } from '../crdt/lattice.ts';
-import type { Fields } from '../crdt/record.ts';
+import type { Draft, Fields } from '../crdt/record.ts';
 import {
   count,
   dictionary,
@@ -25,6 +25,7 @@ import {
   optional,
   type Shape,
   string,
+  type TypeOf,
   text,
   time,
 } from '../crdt/shape.ts';
@@ -55,6 +56,19 @@ function plainIdentifier(value: unknown): value is Identifier {
   return identifier(value) && !isWildcard(value);
 }
 
+/** What an EAB key gives its accounts: names without a challenge, and the profile of every order. */
+const EAB_POLICY = { grants: optional(list(text)), profile: optional(text) };
+const eabPolicy = object(EAB_POLICY);
+export type EabPolicy = TypeOf<typeof eabPolicy>;
+
+/** Never throws, because released nodes accept any JSON as a key's `made`. */
+export function eabPolicyOf(key: Pick<Draft, 'fields'> | undefined): EabPolicy {
+  const made = valueOf(key?.fields['made']);
+  if (!eabPolicy(made)) return {};
+  const { grants, profile } = made;
+  return { ...(grants && { grants }), ...(profile !== undefined && { profile }) };
+}
+
 export const ACCOUNT = kind('account', {
   fields: {
     made: field.first(object({ createdMs: optional(time), client: optional(text) })),
@@ -62,7 +76,7 @@ export const ACCOUNT = kind('account', {
     key: field.last(object({ jwk: dictionary(text), thumbprint: hash, spkiHash: hash })),
     contact: field.last(list(text)),
     terms: field.last(),
-    eab: field.first(object({ kid: string })),
+    eab: field.first(object({ kid: string, ...EAB_POLICY })),
     /** Thumbprints of its earlier keys, which dns-persist-01 records may still name. */
     keys: field.set,
   },
@@ -116,6 +130,8 @@ export const ORDER = kind('order', {
         issuer: optional(text),
         /** The STAR order that this internal order renews. Clients never see it. */
         renewalOf: optional(id),
+        /** The EAB key whose grants authorized some of its names. */
+        grantedBy: optional(text),
         /** The client's address, where rate limits need it: see WebRequest. */
         client: optional(text),
         /** The certificate that it replaces (RFC 9773 §5): as the client named it, and its serial. */
@@ -202,6 +218,8 @@ export const AUTHORIZATION = kind('authorization', {
         wildcard: flag,
         /** It also covers all subdomains (RFC 9444). */
         subdomains: optional(flag),
+        /** The EAB key whose grant made it valid from the start. */
+        grantedBy: optional(text),
         /** A pre-authorization (RFC 8555 §7.4.1), and the address that requested it. */
         alone: optional(object({ client: optional(text) })),
         createdMs: time,

@@ -49,7 +49,7 @@ test('an order counts for its account, its names and its client, and not if it i
   const rates = new Rates(10);
   rates.note(order('a', 0, '10.0.0.1'), at(0));
   rates.note(order('b', -2 * HOUR_MS), at(0));
-  const keys = ['account a', 'name dns:a.example', 'client 10.0.0.1', 'account b'] as const;
+  const keys = ['account a', 'name a dns:a.example', 'client 10.0.0.1', 'account b'] as const;
   assert.equal(
     keys.map((key) => rates.waitMs(key, 1, 0) > 0),
     [true, true, true, false],
@@ -57,7 +57,7 @@ test('an order counts for its account, its names and its client, and not if it i
 });
 
 test('the counts that are longest ago make room for others', () => {
-  const rates = new Rates(4);
+  const rates = new Rates(6);
   for (const name of ['a', 'b', 'a', 'c', 'd']) rates.note(order(name, 0), at(0));
   assert.is(rates.waitMs('account b', 1, 0), 0);
   assert.ok(rates.waitMs('account a', 1, 0) > 0);

@@ -1,16 +1,17 @@
-// Rate limit counters for the last hour, per account, name and client: orders, new accounts,
-// challenge emails and pre-authorizations (RFC 8555 §7.4.1). Records are counted as they are
-// written or merged, so counting needs no requests to peers and no writes.
+// Rate limit counters for the last hour, per account, name and client: orders, certificates, new
+// accounts, challenge emails and pre-authorizations (RFC 8555 §7.4.1). Records are counted as they
+// are written or merged, so counting needs no requests to peers and no writes.
 //
 // The counts miss records that have not replicated yet and those from before startup. Beyond
 // LIMITS.rates keys, the least recently used counters are dropped.
 // Invariant: a counted record counts for at least an hour, and at most an hour plus one slot.
 
+import { type Identifier, identifierKey } from '../contract/identifier.ts';
 import { mailboxOf } from '../contract/mail-address.ts';
 import { valueOf } from '../crdt/lattice.ts';
 import type { Record } from '../crdt/record.ts';
 import type { Now } from '../lib/time.ts';
-import { authorizationSpec, orderSpec } from './records.ts';
+import { authorizationSpec, certificateSpec, issuedMsOf, orderSpec, SERVER } from './records.ts';
 
 /** The width of one time bucket: a twelfth of an hour. */
 const SLOT_MS = 300_000;
@@ -22,12 +23,19 @@ interface Count {
   number: number;
 }
 
-/** `mailbox` and `mails of` count challenge emails per recipient and per account (RFC 8823). */
+/**
+ * `name` counts one account's orders for a name, and `issued` all certificates for it. `mailbox` and
+ * `mails of` count challenge emails per recipient and per account (RFC 8823).
+ */
 export type RateKey =
-  `${'account' | 'name' | 'client' | 'registrar' | 'mailbox' | 'mails of'} ${string}`;
+  `${'account' | 'name' | 'issued' | 'client' | 'registrar' | 'mailbox' | 'mails of'} ${string}`;
 
 /** The key prefix for pre-authorizations, which are counted separately from orders. */
 export const ALONE = 'alone ';
+
+export function nameRateKey(account: string, name: Identifier): RateKey {
+  return `name ${account} ${identifierKey(name)}`;
+}
 
 export class Rates {
   readonly #limit: number;
@@ -80,8 +88,14 @@ function keysOf(record: Record, nowMs: number): readonly RateKey[] {
   if (record.kind === 'order') {
     const { account, identifiers, createdMs, client, renewalOf } = orderSpec(record);
     if (createdMs < nowMs - HOUR_MS || renewalOf !== undefined) return [];
-    const names = identifiers.map(({ type, value }): RateKey => `name ${type}:${value}`);
+    const names = identifiers.map((name) => nameRateKey(account, name));
     return [`account ${account}`, ...names, ...(client ? [`client ${client}` as const] : [])];
+  }
+  if (record.kind === 'certificate') {
+    if (record.fields['made'] === undefined || issuedMsOf(record) < nowMs - HOUR_MS) return [];
+    const { account, identifiers, order, renewalOf = order } = certificateSpec(record);
+    const isOrdered = account !== SERVER && renewalOf === order;
+    return isOrdered ? identifiers.map((name) => `issued ${identifierKey(name)}` as const) : [];
   }
   if (record.kind === 'authorization') {
     const { account, identifier, createdMs, alone } = authorizationSpec(record);
@@ -91,7 +105,7 @@ function keysOf(record: Record, nowMs: number): readonly RateKey[] {
         ? [`mailbox ${mailboxOf(identifier.value)}`, `mails of ${account}`]
         : [];
     if (alone === undefined) return mails;
-    const name = `name ${ALONE}${identifier.type}:${identifier.value}` as const;
+    const name = nameRateKey(ALONE + account, identifier);
     const client = alone.client && (`client ${ALONE}${alone.client}` as const);
     return [...mails, `account ${ALONE}${account}`, name, ...(client ? [client] : [])];
   }

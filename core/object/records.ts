@@ -185,13 +185,18 @@ export function accountStatus(tx: Look, account: Draft): AccountStatus {
 /** Whether another account used this account's EAB key first. */
 function hasLostKey(tx: Look, account: Draft): boolean {
   if (registerMember(account, 'eab', 'isShared') === true) return false;
-  const binding = eabKeyOf(tx.primitives, account);
-  const record = binding && tx.get(binding.kind, binding.id);
+  const record = eabRecordOf(tx, account);
   const user = record && registerMember(record, 'used', 'account');
   return user !== undefined && user !== account.id;
 }
 
-/** The record of an account's EAB key, if it has one. */
+/** An account's EAB key; undefined if it has none, or if the key has not replicated yet. */
+export function eabRecordOf(tx: Look, account: Draft): Draft | undefined {
+  const key = eabKeyOf(tx.primitives, account);
+  return key && tx.get(key.kind, key.id);
+}
+
+/** Where the record of an account's EAB key is, if it has one. */
 export function eabKeyOf(primitives: Look['primitives'], account: Draft): RecordKey | undefined {
   const kid = registerMember(account, 'eab', 'kid');
   if (typeof kid !== 'string') return undefined;

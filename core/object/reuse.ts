@@ -1,6 +1,7 @@
 // An in-memory index of valid authorizations by account and name (RFC 8555 §7.1.4), so that an
 // order for a new name needs no database read. When it is full, the oldest names move to a Bloom
 // filter, at a few bits each instead of about 300 bytes. Callers must still check the record.
+// Granted authorizations are never reused, so they do not count.
 // Invariant: if a name is not found and `mayHaveMore` is false, it has no valid authorization, even
 // if the wall clock has gone back.
 
@@ -53,7 +54,8 @@ export class ReusableAuthorizations {
   /** Indexes an authorization that was just written or read. */
   write(authorization: Draft, nowMs: number): void {
     this.#prunedAtMs = Math.max(this.#prunedAtMs, nowMs);
-    const { account } = authorizationSpec(authorization);
+    const { account, grantedBy } = authorizationSpec(authorization);
+    if (grantedBy !== undefined) return;
     const expiresMs = authorizationEndMs(authorization);
     const key = keyOf(account, nameKey(authorization));
     const before = this.#byName.get(key) ?? [];

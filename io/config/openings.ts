@@ -55,7 +55,9 @@ const GUARDS: readonly Guard[] = [
     paths: () => [['policy']],
     isClosed: ({ policy }) => {
       return [policy, ...policy.bindings.values(), ...policy.accounts.values()].some((rules) => {
-        return rules.allowedNames.length + rules.deniedNames.length > 0;
+        return (
+          rules.allowedNames.length + rules.deniedNames.length > 0 || rules.profile !== undefined
+        );
       });
     },
     message: 'any account could order any name',

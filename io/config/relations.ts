@@ -9,7 +9,7 @@ import type { Path } from './locate.ts';
 import { logViolations } from './log-settings.ts';
 import { emailViolations, noticeViolations } from './notice-relations.ts';
 import { hostOf, sharesAdminPort } from './peer-address.ts';
-import { profileViolations } from './profile-relations.ts';
+import { imposedProfileViolations, profileViolations } from './profile-relations.ts';
 import {
   collide,
   isLoopback,
@@ -43,6 +43,7 @@ const RELATIONS: readonly Relation[] = [
   gossip,
   logViolations,
   profileViolations,
+  imposedProfileViolations,
   noticeViolations,
   emailViolations,
 ];

@@ -2,13 +2,14 @@
 // EAB key's secret is returned only when the key is created.
 
 import { randomBytes } from 'node:crypto';
+import { LIMITS } from '../../core/contract/limits.ts';
 import { toId } from '../../core/lib/id.ts';
 import { done } from '../../core/runtime/result.ts';
 import { findAccounts, showAccount } from '../records/accounts.ts';
 import { findBindings } from '../records/bindings.ts';
 import { PAGE_ITEMS } from '../records/find.ts';
 import { ACCOUNT_STATES } from '../records/states.ts';
-import { type Route, route } from './route.ts';
+import { NEEDS_CREDENTIALS, type Route, route } from './route.ts';
 import {
   ACCOUNT_DETAILS,
   ACCOUNT_PAGE,
@@ -90,8 +91,7 @@ export const ACCOUNT_ROUTES: readonly Route[] = [
       ...PAGING,
     },
     run: async ({ query, server }) => {
-      const { sharedEabKeys } = server.config().server;
-      return found(findBindings(server.reader, { limit: PAGE_ITEMS, ...query }, sharedEabKeys));
+      return found(findBindings(server.reader, { limit: PAGE_ITEMS, ...query }, server.config()));
     },
   }),
   route({
@@ -113,11 +113,27 @@ export const ACCOUNT_ROUTES: readonly Route[] = [
         example: false,
         doc: 'Allow any number of accounts to register with this key (default: one account).',
       },
+      grants: {
+        type: 'texts',
+        max: LIMITS.grants,
+        optional: true,
+        example: ['*.lab.example.com'],
+        doc: 'Names that its accounts get without a challenge until the key is revoked: exact names, `*.domain` for everything below a domain, IP addresses and networks.',
+      },
+      profile: {
+        type: 'text',
+        optional: true,
+        example: 'shortlived',
+        doc: 'Profile to impose on all orders of its accounts.',
+      },
     },
-    run: async ({ node, body }) => {
-      const { kid = toId(randomBytes(9)), shared: isShared = false } = body;
+    run: async ({ node, body, who }) => {
+      // Behind a local proxy every caller seems to be on this host, and a grant gives certificates.
+      if (who.tokenless !== undefined && body.grants?.length) return NEEDS_CREDENTIALS;
+      const { kid = toId(randomBytes(9)), shared: isShared = false, grants, profile } = body;
       const secret = toId(randomBytes(SECRET_BYTES));
-      const answer = await node.command({ kind: 'create-eab', kid, secret, isShared });
+      const key = { kid, secret, isShared, grants, profile };
+      const answer = await node.command({ kind: 'create-eab', ...key });
       return answer?.ok ? done({ ...answer.value, secret }) : answer;
     },
   }),
@@ -125,7 +141,7 @@ export const ACCOUNT_ROUTES: readonly Route[] = [
     method: 'POST',
     path: '/admin/eab/{kid}/revoke',
     least: 'ca_operations',
-    does: 'Revoke an EAB key permanently. Accounts already created with it keep working.',
+    does: 'Revoke an EAB key permanently. Accounts already created with it keep working, but lose its grants.',
     returns: REVOKED_EAB_KEY,
     run: ({ node, params }) => node.command({ kind: 'revoke-eab', kid: params.kid }),
   }),

@@ -25,6 +25,8 @@ interface Made {
   readonly kid: string;
   readonly secret: string;
   readonly state: string;
+  readonly grants?: readonly string[];
+  readonly profile?: string | null;
 }
 
 export async function listAccounts(values: OptionValues, context: Context): Promise<ExitCode> {
@@ -54,10 +56,17 @@ export async function listOrders(values: OptionValues, context: Context): Promis
 }
 
 export function listKeys(values: OptionValues, context: Context): Promise<ExitCode> {
-  const titles = ['KEY ID', 'CREATED', 'STATE', 'ACCOUNT'];
+  const titles = ['KEY ID', 'CREATED', 'STATE', 'ACCOUNT AND POLICY'];
   return list<BindingItem>('eab', '/admin/eab', {}, titles, values, context, (item) => {
     const created = item.createdMs === null ? '-' : dayOf(item.createdMs);
-    return [item.kid, created, item.state, item.account ?? ''];
+    // A server of an earlier release sends neither.
+    const { grants = [], profile } = item;
+    const details = [
+      item.account,
+      profile && `profile ${profile}`,
+      grants[0] && `grants ${grants.join(', ')}`,
+    ];
+    return [item.kid, created, item.state, details.filter(Boolean).join('; ')];
   });
 }
 
@@ -110,12 +119,23 @@ export function showOrder(values: OptionValues, context: Context): Promise<ExitC
 export function createKey(values: OptionValues, context: Context): Promise<ExitCode> {
   return withConfig('akamu eab create', values, context, async (server) => {
     const kid = textOption(values, 'kid');
-    const body = { ...(kid !== undefined && { kid }), shared: values.has('shared') };
+    const grants = textOption(values, 'grant')
+      ?.split(',')
+      .map((grant) => grant.trim());
+    const profile = textOption(values, 'profile');
+    const body = {
+      ...(kid !== undefined && { kid }),
+      shared: values.has('shared'),
+      ...(grants && { grants }),
+      ...(profile !== undefined && { profile }),
+    };
     const made = read<Made>(await askAdmin(server, 'POST', '/admin/eab', body), 'secret');
     show(values, context, made, ({ kid: id, secret }) => {
       return facts([
         ['key ID', id],
         ['HMAC key', secret],
+        ['grants', made.grants?.join(', ') || null],
+        ['profile', made.profile ?? null],
       ]);
     });
     if (values.has('json')) return;

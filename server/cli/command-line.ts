@@ -174,7 +174,8 @@ class Reader {
     const option = this.#options().find((each) => isSpelled(each, spelled));
     if (option === undefined) throw this.#unknown(spelled);
     const { name, value: wanted } = option;
-    if (this.#values.has(name) && wanted !== undefined)
+    const earlier = this.#values.get(name);
+    if (earlier !== undefined && wanted !== undefined && !option.isList)
       throw new Misuse(`--${name} was given more than once`);
     if (wanted === undefined) {
       if (inline !== undefined) throw new Misuse(`--${name} does not take a value`);
@@ -189,7 +190,7 @@ class Reader {
         `${needs}. If ${quote(value)} is the value, use ${quote(`--${name}=${value}`)}`,
       );
     }
-    this.#values.set(name, value);
+    this.#values.set(name, earlier === undefined ? value : `${earlier},${value}`);
     return inline === undefined ? 1 : 0;
   }
 

@@ -15,6 +15,8 @@ export interface Option {
   readonly short?: string;
   /** The value's placeholder in the help; absent for flags. Shells complete FILE as a path. */
   readonly value?: string;
+  /** It can be repeated, which joins the values with commas. */
+  readonly isList?: true;
   /** Values for shell completion. The command does its own validation. */
   readonly choices?: readonly string[];
   readonly doc: string;

@@ -157,9 +157,9 @@ export const COMMANDS: readonly Command[] = [
     words: ['eab', 'revoke'],
     summary: 'Permanently revoke an EAB key.',
     details: [
-      'The key can no longer register accounts. Accounts already registered with it stay active.',
-      'You can run this on any node of a cluster. If the key is in [server.eab_keys], remove it',
-      'there too.',
+      'The key can no longer register accounts. Accounts already registered with it stay active,',
+      'but lose its granted names. You can run this on any node of a cluster. If the key is in',
+      '[server.eab_keys], remove it there too.',
     ],
     argument: { name: 'KID', doc: 'Key ID, as shown by `akamu eab list`.' },
     options: [...SERVER_OPTIONS, JSON_OPTION],

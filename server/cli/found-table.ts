@@ -39,7 +39,7 @@ const WHICH: readonly Option[] = [
   ACCOUNT,
   KEY,
   { name: 'within', value: 'DAYS', doc: 'Only certificates expiring within DAYS, soonest first.' },
-  { name: 'not-renewed', doc: 'Only certificates with a name that no newer certificate covers.' },
+  { name: 'not-renewed', doc: 'Only certificates that their account has not renewed.' },
   { name: 'ca', value: 'ID', doc: 'Filter by CA, including its earlier keys.' },
   {
     name: 'issued-after',
@@ -72,8 +72,8 @@ export const FOUND_COMMANDS: readonly Command[] = [
     words: ['cert', 'list'],
     summary: 'List and search certificates.',
     details: [
-      'Results are sorted by expiry, latest first. A certificate is shown as `renewed` if newer',
-      'certificates cover all of its names.',
+      'Results are sorted by expiry, latest first. A certificate is shown as `renewed` if the',
+      'same account has newer certificates for all of its names.',
     ],
     options: [...WHICH, stateOption(CERTIFICATE_STATES), LIMIT, ...SERVER_OPTIONS, JSON_OPTION],
     run: listCertificates,
@@ -196,6 +196,9 @@ export const FOUND_COMMANDS: readonly Command[] = [
       'Prints the key ID and the HMAC key, which is shown only once. The key works on every node',
       'immediately and registers one account, unless you pass --shared. A host that loses its',
       'account key needs a new or shared EAB key to register again.',
+      '',
+      'With --grant, anyone who has the key gets certificates for those names without proving',
+      'control of them, until you revoke it.',
     ],
     options: [
       { name: 'kid', value: 'KID', doc: 'Key ID. Default: random.' },
@@ -203,6 +206,15 @@ export const FOUND_COMMANDS: readonly Command[] = [
         name: 'shared',
         doc: 'Allow any number of accounts to use the key, such as a fleet of hosts.',
       },
+      {
+        name: 'grant',
+        value: 'NAMES',
+        isList: true,
+        doc:
+          "Issue these names without a challenge: a name, '*.domain' for everything below a " +
+          'domain, or an IP address or network. Repeat the option, or separate them with commas.',
+      },
+      { name: 'profile', value: 'NAME', doc: 'Impose this profile on all orders of its accounts.' },
       ...SERVER_OPTIONS,
       JSON_OPTION,
     ],

@@ -14,6 +14,8 @@ const COLUMNS: readonly Column[] = [
   ['Key ID', 'cut'],
   'Status',
   ['Use', 'wrap'],
+  ['Granted names', 'wrap'],
+  'Profile',
   'Created',
   ['', 'end'],
 ];
@@ -35,7 +37,7 @@ const STATES: ReadonlyMap<string, readonly [tone: Tone, meaning: string]> = new 
 export function keysPage(found: Page<BindingItem>, viewer: Viewer): Html {
   const canRevoke = may(viewer, 'POST /admin/eab/{kid}/revoke');
   const results = resultsOf(found, viewer, 'EAB keys', COLUMNS, (item) => {
-    const { kid, state, account, createdMs } = item;
+    const { kid, state, account, grants, profile, createdMs } = item;
     const [tone, meaning] = STATES.get(state) ?? ['plain', ''];
     return [
       html`<span class="mono" title="${kid}">${kid}</span>`,
@@ -43,6 +45,10 @@ export function keysPage(found: Page<BindingItem>, viewer: Viewer): Html {
       account === null
         ? html`<span class="note">${meaning}</span>`
         : html`<span class="note">Created account</span> <a class="mono token" href="${UI}/accounts/${encodeURIComponent(account)}">${account}</a>`,
+      state === 'revoked' && grants.length > 0
+        ? html`<s>${grants.join(', ')}</s>`
+        : grants.join(', '),
+      profile ?? '',
       createdMs === null ? '' : day(createdMs),
       canRevoke && state !== 'revoked' ? revocation(kid) : '',
     ];
@@ -64,6 +70,8 @@ function creation(): Html {
     text: 'The key works on every node. Its HMAC key is shown only once.',
     call: 'POST /admin/eab',
     fields: html`<label>Key ID <input name="kid" maxlength="200" pattern="[!-~]+" placeholder="Random if left empty" autocomplete="off"></label>
+<label>Names granted without a challenge <input name="grants:texts" placeholder="Optional: *.lab.example.com, 10.0.0.0/24" autocomplete="off" spellcheck="false"></label>
+<label>Imposed profile <input name="profile" maxlength="64" placeholder="Optional" autocomplete="off" spellcheck="false"></label>
 <label><input type="checkbox" name="shared:flag" value="true"> Shared: any number of accounts can use this key</label>`,
   });
 }
@@ -74,7 +82,7 @@ function revocation(kid: string): Html {
     kind: 'destructive',
     button: 'Revoke',
     title: `Revoke the EAB key ${kid}?`,
-    text: 'Clients can no longer create accounts with it. Existing accounts keep working. You cannot undo this.',
+    text: 'Clients can no longer create accounts with it. Existing accounts keep working, but lose its granted names. You cannot undo this.',
     call: `POST /admin/eab/${encodeURIComponent(kid)}/revoke`,
   });
 }

@@ -19,17 +19,24 @@ export function rulesOf({ policy }: Pick<Config, 'policy'>): OrderRules | undefi
     ...(accountsPerAddress !== undefined && { clientAccountsPerHour: accountsPerAddress }),
   };
   const isSilent = Object.keys(rates).length === 0 && own.permitted === undefined;
-  const hasNone = own.ordersPerHour === undefined && policy.deniedNames.length === 0;
+  const hasNone =
+    (own.ordersPerHour ?? own.profile) === undefined && policy.deniedNames.length === 0;
   if (isSilent && hasNone && bindings!.size + accounts!.size === 0) return undefined;
   return { ...own, ...rates, bindings: bindings!, accounts: accounts! };
 }
 
-function rulesIn({ allowedNames, deniedNames, ordersPerAccount }: AccountPolicyConfig): Rules {
+function rulesIn({
+  allowedNames,
+  deniedNames,
+  ordersPerAccount,
+  profile,
+}: AccountPolicyConfig): Rules {
   return {
     // An allowlist of DNS names also forbids all IP addresses, and vice versa.
     ...(allowedNames.length > 0 && { permitted: { dns: [], ip: [], ...subtreesOf(allowedNames) } }),
     excluded: subtreesOf(deniedNames),
     ...(ordersPerAccount !== undefined && { ordersPerHour: ordersPerAccount }),
+    ...(profile !== undefined && { profile }),
   };
 }
 

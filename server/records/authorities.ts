@@ -4,7 +4,7 @@
 import { issuingOf } from '../../core/ca/rollover.ts';
 import { caUrl } from '../../core/contract/ca-paths.ts';
 import { LOG_CA } from '../../core/contract/log.ts';
-import { MTC_PROFILE } from '../../core/contract/profile.ts';
+import { directoryPrefix, MTC_PROFILE } from '../../core/contract/profile.ts';
 import { isWithin } from '../../core/contract/role.ts';
 import type { CaConfig, Config } from '../../io/config/index.ts';
 import { fromPem, toPem } from '../../io/files/pem.ts';
@@ -100,7 +100,7 @@ function describe(source: CaSource, opened: OpenedCa, nowMs: number): CaDetails 
     name: (names.ok ? names.value[0] : undefined) ?? id,
     isDefault: own?.isDefault ?? false,
     version,
-    directoryUrl: `${baseUrl}/acme/directory`,
+    directoryUrl: `${baseUrl}${directoryPrefix(own?.isDefault ? {} : { ca: id })}/directory`,
     profiles: profilesFor(source, id, nowMs),
     validityDays: settings.validityDays,
     expiresMs: Math.min(issuing.expiresMs, ...chain.map(({ notAfterMs }) => notAfterMs)),

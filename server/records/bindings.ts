@@ -3,7 +3,9 @@
 
 import type { Record } from '../../core/crdt/record.ts';
 import { agreedFingerprint, entriesOf, REMOVED } from '../../core/object/eab-listing.ts';
+import { eabPolicyOf } from '../../core/object/kinds.ts';
 import { registerMember, storedStatus } from '../../core/object/records.ts';
+import type { Config } from '../../io/config/index.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import { recordOf } from '../../io/store/row.ts';
 import { type Page, patternOf } from './find.ts';
@@ -24,14 +26,17 @@ export interface BindingItem {
   readonly state: (typeof BINDING_STATES)[number];
   /** The account that registered with this single-use key. */
   readonly account: string | null;
+  /** The names that its accounts get without a challenge. */
+  readonly grants: readonly string[];
+  /** The profile that it imposes. */
+  readonly profile: string | null;
   readonly createdMs: number | null;
 }
 
-/** `shared`: the keys in the config file that any number of accounts may use. */
 export async function findBindings(
   reader: Reader,
   { kid, after, limit }: BindingSearch,
-  shared: readonly string[] = [],
+  config?: Config,
 ): Promise<Page<BindingItem>> {
   const sql = `SELECT kind, id, origin, seq, fields FROM records
     WHERE kind = 'eab' AND id > ? AND id LIKE ? ESCAPE '!' ORDER BY id LIMIT ${limit + 1}`;
@@ -41,17 +46,20 @@ export async function findBindings(
   });
   const isMore = rows.length > limit;
   return {
-    items: records.map((record) => itemOf(record, shared)),
+    items: records.map((record) => itemOf(record, config)),
     next: isMore ? records.at(-1)!.id : null,
   };
 }
 
-function itemOf(record: Record, shared: readonly string[]): BindingItem {
+function itemOf(record: Record, config: Config | undefined): BindingItem {
+  const { grants = [], profile = null } = eabPolicyOf(record);
   const account = registerMember(record, 'used', 'account') ?? null;
   return {
     kid: record.id,
-    state: stateOf(record, shared),
+    state: stateOf(record, config?.server.sharedEabKeys ?? []),
     account: account as string | null,
+    grants,
+    profile: config?.policy.bindings.get(record.id)?.profile ?? profile,
     createdMs: (registerMember(record, 'made', 'createdMs') ?? null) as number | null,
   };
 }

@@ -3,6 +3,7 @@
 // Invariant: a client that lost a response finds out what happened before it continues.
 
 import type { JsonObject } from '../../core/lib/json.ts';
+import { SECOND } from '../lib/clock.ts';
 import type { SimKey } from '../lib/crypto.ts';
 import { stream } from '../lib/prng.ts';
 import { POLICY, SHARED_KID } from '../world/build.ts';
@@ -18,19 +19,22 @@ import {
   startOver,
 } from './client-state.ts';
 import { headerOf, problemOf } from './exchange-facts.ts';
+import { currentGrantKey } from './grants.ts';
 
 const KID = stream('client.external-key');
+const REGRANT = stream('client.new-grant');
 const FORGED = stream('client.forged-binding');
 
 export const ACCOUNT_STAGES: Stages = {
   /** Every flow starts here, and creates an account if the client has none. */
   account: {
     ask: ({ client, flow, world }) => {
+      if (client.account !== undefined && wantsNewGrant(world, client)) startOver(world, client);
       if (client.account !== undefined) return go(firstStage(flow.operation));
       const contact = [`mailto:client-${client.index}@example.org`];
       const payload = { termsOfServiceAgreed: true, contact };
       const ask = { target: '/acme/new-account', payload, bareKey: client.key };
-      if (client.habits.isBound && !flow.memory.isUnbound) return bound(world, client, ask);
+      if (triesKey(world, client) && !flow.memory.isUnbound) return bound(world, client, ask);
       return flow.memory.mustBind ? boundBy(world, client, ask, SHARED_KID, false) : ask;
     },
     take: ({ client, flow, world }, response) => {
@@ -43,7 +47,7 @@ export const ACCOUNT_STAGES: Stages = {
         world.mark('an account needed an external account key');
         return go('account');
       }
-      if (response.status === 403 && client.habits.isBound && !flow.memory.isUnbound) {
+      if (response.status === 403 && triesKey(world, client) && !flow.memory.isUnbound) {
         flow.memory.isUnbound = true;
         return go('account');
       }
@@ -185,10 +189,22 @@ function sharesEabKeys({ cluster }: World): boolean {
   return cluster.every(({ release }) => release?.settings.includes('sharedEabKeys') ?? true);
 }
 
+function triesKey({ options }: World, { habits }: ClientState): boolean {
+  return habits.isBound || options.grants === 1;
+}
+
+/** Now and then a client gives up its account for one with the newest key's grants. */
+function wantsNewGrant({ options, draws, nowUs }: World, { index }: ClientState): boolean {
+  return options.grants === 1 && draws.chance(150_000, REGRANT, index, Math.floor(nowUs / SECOND));
+}
+
 /** Adds an EAB key that other clients may also use, sometimes with the wrong secret. */
 function bound(world: World, client: ClientState, ask: Ask): Ask {
   const { draws } = world;
   const { index, keysMade } = client;
+  if (!client.habits.isBound) {
+    return boundBy(world, client, ask, currentGrantKey(world.options, world.nowUs), false);
+  }
   const made = world.options.operatorsPerHour > 0 ? MADE_KIDS : [];
   const kids = [...POLICY.eabKeys.keys(), 'kid-of-nobody', ...made];
   const kid = kids[draws.below(kids.length, KID, index, keysMade)]!;

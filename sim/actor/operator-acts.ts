@@ -12,6 +12,7 @@ import type { OperatorDecision } from '../plan/plan.ts';
 import { POLICY, SHARED_KID } from '../world/build.ts';
 import { MADE_KIDS } from '../world/rules.ts';
 import type { WorldView } from '../world/world.ts';
+import { pickedGrantKey } from './grants.ts';
 
 /** The commands with which operators act on what clients have created. */
 export type CaCommand = Extract<Command, { kind: 'revoke' | 'deactivate' | 'revoke-eab' }>;
@@ -60,7 +61,7 @@ export function commandOf(
 ): CaCommand | undefined {
   const { of = 0, pick = 0, reason = 0 } = what as { readonly [name: string]: Json };
   if (kind === 'revoke-eab') {
-    const kid = KIDS[Number(pick) % KIDS.length]!;
+    const kid = pickedGrantKey(options, Number(pick)) ?? KIDS[Number(pick) % KIDS.length]!;
     // Revoking the shared key would leave clients no way to register.
     return options.bindings === 1 && kid === SHARED_KID ? undefined : { kind, kid };
   }

@@ -11,6 +11,7 @@ import { stream } from '../lib/prng.ts';
 import type { OperatorDecision, Planner } from '../plan/plan.ts';
 import { MADE_KIDS, madeSecret } from '../world/rules.ts';
 import type { World } from '../world/world.ts';
+import { GRANTS, pickedGrantKey } from './grants.ts';
 import { planActs } from './operator-plan.ts';
 
 const GAP = stream('task.gap');
@@ -89,8 +90,9 @@ export function taskCommandOf(
     case 'add-ca-file':
       return { kind, ca: 'default', pem: `signed ${number % 7}` };
     case 'create-eab': {
-      const kid = MADE_KIDS[number % MADE_KIDS.length]!;
-      const secret = toBase64Url(madeSecret(kid));
+      const kid = pickedGrantKey(world.options, number) ?? MADE_KIDS[number % MADE_KIDS.length]!;
+      const [secret, grants] = [toBase64Url(madeSecret(kid)), GRANTS.get(kid)];
+      if (grants !== undefined) return { kind, kid, secret, isShared: true, grants };
       return { kind, kid, secret, isShared: kid.endsWith('shared') };
     }
     case 'own-certificate':

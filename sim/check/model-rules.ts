@@ -65,6 +65,12 @@ export function isClosedNow(model: Pick<ModelStore, 'policy' | 'get'>, order: Re
   return identifiers.some((name) => !mayOrder(model, account, name));
 }
 
+/** Whether an order relies on the grants of an EAB key that is revoked or missing. */
+export function hasLostGrant(model: Pick<ModelStore, 'get'>, order: Record): boolean {
+  const { grantedBy } = orderSpec(order);
+  return grantedBy !== undefined && model.get('eab', grantedBy)?.fields['status'] !== 'active';
+}
+
 /** The extra outcome that is possible when rate limits are configured. */
 export function crowded({ policy }: ModelStore): readonly StatusText[] {
   return policy.rules?.ordersPerHour === undefined ? [] : ['429 rateLimited'];

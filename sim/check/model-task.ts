@@ -22,6 +22,8 @@ export function wrongTaskAnswer(
   if (command.kind === 'log-status') return undefined;
   if (command.kind === 'create-eab') {
     const key = model.get('eab', command.kid);
+    // A feature gate may be closed.
+    if (command.grants !== undefined && body['code'] === 'conflict') return undefined;
     if (status === 409) return key === undefined ? 'a key exists that is not there' : undefined;
     return key?.fields['secret'] === undefined ? 'a key was made and is not there' : undefined;
   }

@@ -32,6 +32,7 @@ import { resultsOf, statusOf } from './model-order.ts';
 import { cancellation, isRenewable, subscription } from './model-renewal.ts';
 import {
   crowded,
+  hasLostGrant,
   isClosedNow,
   isTooMuchMail,
   isWantedKey,
@@ -99,7 +100,10 @@ const RULES: { readonly [route: string]: Rule } = {
     const right = subscription(facts, order, isGone, nowMs);
     // A name may have been forbidden since; the existing certificate may still be served.
     const isClosed = order !== undefined && isClosedNow(model, order);
-    return right.includes('200') && isClosed ? [...right, '403 rejectedIdentifier'] : right;
+    if (!right.includes('200')) return right;
+    // An earlier renewal may have failed while the granting key was missing.
+    const ended = orderSpec(order!).grantedBy === undefined ? [] : ['403 unauthorized'];
+    return [...right, ...ended, ...(isClosed ? ['403 rejectedIdentifier'] : [])];
   },
   finalize: (facts, model, nowMs) => {
     return owned(facts, model, 'order', (order) => finalization(facts, model, order, nowMs));
@@ -219,7 +223,10 @@ function replacing(
   const isShared = sortIdentifiers(names).some((name) => held.has(identifierKey(name)));
   if (made?.account !== account || !isShared) return ['400 malformed'];
   const orders = model.ordersReplacing(record!.id);
-  const open = orders.filter((order) => statusOf(model, order, nowMs) !== 'invalid');
+  // A new order takes the place of one that was not finalized.
+  const open = orders.filter((order) =>
+    ['processing', 'valid'].includes(statusOf(model, order, nowMs)),
+  );
   // The replacing order may have been swept by now.
   if (record!.fields['replaced'] !== undefined) return ['409 alreadyReplaced'];
   if (open.length === 0) return ['201'];
@@ -279,7 +286,8 @@ function finalization(
   const isStolen = model.get('compromised-key', inner?.key?.spkiHash ?? '') !== undefined;
   const badCsr = isCertifiable(inner, order, model) && !isStolen ? [] : ['400 badCSR'];
   // The current policy applies, not the one at order time.
-  return isClosedNow(model, order) ? [...badCsr, '403 rejectedIdentifier'] : badCsr;
+  const closed = isClosedNow(model, order) ? ['403 rejectedIdentifier'] : [];
+  return [...badCsr, ...closed, ...(hasLostGrant(model, order) ? ['403 unauthorized'] : [])];
 }
 
 /** dns-persist-01 §4.1: a STAR order must not outlast the DNS records that validated it. */
@@ -384,9 +392,10 @@ function keyChange(
   return [isHeld || known.some((id) => id !== account) ? '409 malformed' : '200'];
 }
 
-/** Whether an account has a valid authorization for this name. */
+/** Whether an account has proven control of this name. A grant is no proof. */
 function holds(model: ModelStore, account: string, name: Identifier, nowMs: number): boolean {
   return model.authorizationsOf(account).some((record) => {
-    return speaksFor(record, name) && authorizationStatus(record, nowMs) === 'valid';
+    const isProof = authorizationSpec(record).grantedBy === undefined;
+    return isProof && speaksFor(record, name) && authorizationStatus(record, nowMs) === 'valid';
   });
 }

@@ -21,6 +21,7 @@ import { durability } from './durability.ts';
 import { durableBeforeVisible } from './durable-before-visible.ts';
 import { expiryVotes } from './expiry-votes.ts';
 import { firstContact } from './first-contact.ts';
+import { grants } from './grants.ts';
 import { keyRotation } from './key-rotation.ts';
 import { lastWords } from './last-words.ts';
 import { leaseEpochs } from './lease-epochs.ts';
@@ -114,4 +115,5 @@ export const CHECKERS: readonly CheckerFactory[] = [
   announcements,
   twoDisks,
   takeovers,
+  grants,
 ];

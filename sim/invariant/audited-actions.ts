@@ -63,6 +63,10 @@ function changesIn({ kind, fields }: Record): readonly Change[] {
         ['acme: external account key created', fields['listed'] === undefined && has('secret')],
         ['acme: external account key revoked', is('revoked')],
       ];
+    case 'authorization':
+      return [
+        ['acme: names authorized by a grant', 'grantedBy' in membersOf(fields['made']) && 'made'],
+      ];
     case 'node':
       return [['gossip: node removed for good', is('removed')]];
     case 'ca-file':

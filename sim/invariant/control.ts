@@ -1,6 +1,6 @@
 // Checks that no authorization becomes valid without proof of control (RFC 8555 §8): a successful
 // validation on any node, a device attestation or an email reply. Authorizations that cover more
-// than one host must be validated by DNS.
+// than one host must be validated by DNS. Granted names are checked in grants.ts.
 // Detects: authorizations that become valid unvalidated; failed validations counted as passed.
 // Misses: bugs in the validator itself (sim/actor/internet.ts plays both sides).
 
@@ -71,7 +71,8 @@ function judge(
 function isUnproven(proven: ReadonlySet<string>, record: Record): boolean {
   if (record.kind !== 'authorization') return false;
   const passed = OFFERED_TYPES.filter((type) => storedStatus(record, type) === 'valid');
-  if (storedStatus(record, 'status') === 'valid' && passed.length === 0) return true;
+  const isGranted = authorizationSpec(record)?.grantedBy !== undefined;
+  if (storedStatus(record, 'status') === 'valid' && passed.length === 0) return !isGranted;
   // RFC 9444 §4.1: a response from a host proves control of that host only.
   const isWide = authorizationSpec(record)?.subdomains === true;
   if (isWide && !passed.every((type) => type.startsWith('dns-'))) return true;

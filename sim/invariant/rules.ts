@@ -3,14 +3,21 @@
 // neither exceeded nor applied early.
 // Detects: orders and signatures for forbidden names; one order, account or email too many; rate
 // limit errors below the limit. Misses: usage on nodes that have not synced yet.
-// Allows: usage from before the process started, which does not count.
+// Allows: usage from before the process started, which does not count; orders that replace a
+// certificate, which may be exempt.
 
 import type { IssueRequest } from '../../core/contract/issuance.ts';
 import type { Policy } from '../../core/contract/policy.ts';
 import { valueOf } from '../../core/crdt/lattice.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import type { Now } from '../../core/lib/time.ts';
-import { authorizationSpec, orderSpec, registerMember } from '../../core/object/records.ts';
+import {
+  authorizationSpec,
+  certificateSpec,
+  issuedMsOf,
+  orderSpec,
+  registerMember,
+} from '../../core/object/records.ts';
 import { factsOf, problemOf } from '../actor/exchange-facts.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../check/checker.ts';
 import { about, originOf, recordText } from '../check/explanation.ts';
@@ -20,7 +27,7 @@ import type { WorldView } from '../world/world.ts';
 const HOUR_MS = 3_600_000;
 /** The most by which a rate limit may outlast its hour. */
 const SLOT_MS = 300_000;
-const COUNTED = new Set(['order', 'account', 'authorization']);
+const COUNTED = new Set(['order', 'account', 'authorization', 'certificate']);
 const ROUTES = new Set(['new-order', 'new-account', 'new-authz']);
 
 /** Per-process state. */
@@ -65,7 +72,10 @@ function follow(
         if (!COUNTED.has(record.kind) || at.known.has(record.id)) continue;
         at.known.add(record.id);
         const isOwn = record.dot.origin === originOf(world.nodes[node]!.disk);
-        const fault = isOwn ? faultOf(at, record, now, world, node) : undefined;
+        const fault =
+          isOwn && record.kind !== 'certificate'
+            ? faultOf(at, record, now, world, node)
+            : undefined;
         count(at, record, now);
         if (fault === undefined) continue;
         const end = `n${node} writes ${recordText(record)}: ${fault}`;
@@ -112,6 +122,7 @@ function faultOf(
     const { disk } = world.nodes[node]!;
     const model = { policy, get: (kind: string, id: string) => disk.get(kind, id) };
     if (isClosedNow(model, record)) return 'a name of it is closed for this account';
+    if (orderSpec(record).replaced !== undefined) return undefined;
   }
   const full = limitsOf(policy, record, accountOf(record, world, node)).find(([key, most]) => {
     return since(moments.get(key), monoMs - HOUR_MS) >= most;
@@ -149,7 +160,9 @@ function limitsOf(
 }
 
 function count({ moments }: AtNode, record: Record, { wallMs, monoMs }: Now): void {
-  const { createdMs } = valueOf(record.fields['made']) as { readonly createdMs: number };
+  const made = valueOf(record.fields['made']) as { readonly createdMs?: number } | undefined;
+  if (made === undefined) return;
+  const createdMs = made.createdMs ?? issuedMsOf(record);
   // A record that arrives more than an hour late no longer counts.
   if (createdMs < wallMs - HOUR_MS) return;
   for (const key of keysOf(record)) moments.set(key, [...(moments.get(key) ?? []), monoMs]);
@@ -159,6 +172,9 @@ function count({ moments }: AtNode, record: Record, { wallMs, monoMs }: Now): vo
 function keysOf(record: Record): readonly string[] {
   if (record.kind === 'account') {
     return [`registrar ${String(registerMember(record, 'made', 'client'))}`];
+  }
+  if (record.kind === 'certificate') {
+    return certificateSpec(record).identifiers.map(({ value }) => `issued ${value}`);
   }
   if (record.kind === 'authorization') {
     const { account, identifier, alone } = authorizationSpec(record);
@@ -175,7 +191,11 @@ function keysFor(
   names: readonly { readonly value: string }[],
   client: string | undefined,
 ): readonly string[] {
-  return [`account ${account}`, ...names.map(({ value }) => `name ${value}`), `client ${client}`];
+  return [
+    `account ${account}`,
+    ...names.map(({ value }) => `name ${account} ${value}`),
+    `client ${client}`,
+  ];
 }
 
 /** Whether any limit that applies to this request may have been reached. */
@@ -194,7 +214,8 @@ function isFull(
     if (what === 'account') return who === account && recent >= Math.min(...mosts);
     if (what === 'mails') return who === account && recent >= mail!.mailsPerAccountHour;
     if (what === 'mailbox') return recent >= mail!.mailsPerMailboxHour;
-    if (what === 'name') return recent >= all.nameOrdersPerHour!;
+    if (what === 'name') return who === account && recent >= all.nameOrdersPerHour!;
+    if (what === 'issued') return recent >= all.nameOrdersPerHour!;
     if (what === 'client') return who === client && recent >= all.clientOrdersPerHour!;
     return who === client && recent >= all.clientAccountsPerHour!;
   });

@@ -9,6 +9,7 @@ import { CLUSTER } from './cluster.ts';
 import { COMMITS } from './commits.ts';
 import { CRL } from './crl.ts';
 import { EXCHANGE } from './exchange.ts';
+import { GRANTS } from './grants.ts';
 import { GUARDS } from './guards.ts';
 import { HISTORY } from './history.ts';
 import { ISSUING } from './issuing.ts';
@@ -38,6 +39,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...GUARDS,
   ...LOG,
   ...RULES,
+  ...GRANTS,
   ...CRL,
   ...ROTATION,
   ...CLOCK,

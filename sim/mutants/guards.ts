@@ -2,7 +2,6 @@
 // The rules in mutant.ts apply.
 
 import { DeltaMerge } from '../../core/crdt/delta-merge.ts';
-import type { Draft } from '../../core/crdt/record.ts';
 import { Conflicts } from '../../core/gossip/conflicts.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { SCHEMA } from '../../core/modules.ts';
@@ -15,9 +14,9 @@ import {
   onEffect,
   onPrimitives,
   onRecord,
-  type Patch,
   pageIn,
   patch,
+  reading,
 } from './mutant.ts';
 
 /** A single node under heavy load. */
@@ -163,16 +162,6 @@ export const GUARDS: readonly Mutant[] = [
     patches: [patch(DeltaMerge, 'isBehind', () => () => true)],
   },
 ];
-
-/** Edits the fields of one record kind as handlers read them. */
-function reading(kind: string, edit: (fields: Draft['fields']) => Draft['fields']): Patch {
-  return patch(Transaction, 'get', (real) => {
-    return function get(this: Transaction, of, id) {
-      const found = real.call(this, of, id);
-      return found === undefined || of !== kind ? found : { ...found, fields: edit(found.fields) };
-    };
-  });
-}
 
 /** The register with an empty value. */
 function blank(register: Json): Json {

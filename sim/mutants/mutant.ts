@@ -6,10 +6,11 @@
 
 import type { Effect, WebResponse } from '../../core/contract/effect.ts';
 import type { Primitives } from '../../core/contract/primitives.ts';
-import type { Record } from '../../core/crdt/record.ts';
+import type { Draft, Record } from '../../core/crdt/record.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { Input } from '../../core/modules.ts';
+import { Transaction } from '../../core/runtime/transaction.ts';
 import { cheapCrypto } from '../lib/crypto.ts';
 import type { Options } from '../plan/options.ts';
 import type { WorkloadName } from '../plan/workload.ts';
@@ -212,4 +213,14 @@ export function membersOf(value: Json | undefined): Members | undefined {
 export function everyNth(count: number): () => boolean {
   let calls = 0;
   return () => ++calls % count === 0;
+}
+
+/** Edits the fields of one record kind as handlers read them. */
+export function reading(kind: string, edit: (fields: Draft['fields']) => Draft['fields']): Patch {
+  return patch(Transaction, 'get', (real) => {
+    return function get(this: Transaction, of, id) {
+      const found = real.call(this, of, id);
+      return found === undefined || of !== kind ? found : { ...found, fields: edit(found.fields) };
+    };
+  });
 }

@@ -72,6 +72,13 @@ export const OPTIONS = {
     swarm: [0, 0, 0, 0, 1],
     about: 'Require an EAB key for new accounts.',
   },
+  grants: {
+    min: 0,
+    max: 1,
+    default: 0,
+    swarm: [0, 0, 0, 0, 1],
+    about: 'Create and revoke EAB keys that grant names without a challenge.',
+  },
   discovery: {
     min: 0,
     max: 1,

@@ -9,6 +9,7 @@ const UNSUPPORTED = {
   kv: [
     'operatorsPerHour',
     'bindings',
+    'grants',
     'rules',
     'serverFailPpm',
     'removals',

@@ -106,6 +106,7 @@ function settingsOf({ options }: Plan): readonly string[] {
     ...(options.skewMs > 0 ? [`clock skew up to ${roughDuration(options.skewMs * MS)}`] : []),
     ...(options.logSecs > 0 ? ['issuance log'] : []),
     ...(options.bindings > 0 ? ['EAB required'] : []),
+    ...(options.grants > 0 ? ['granted names'] : []),
     ...(options.rules > 0 ? ['name policy'] : []),
     ...(options.realCrypto > 0 ? ['real cryptography'] : []),
   ];

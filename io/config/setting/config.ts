@@ -237,6 +237,7 @@ export interface AccountPolicyConfig {
   readonly allowedNames: readonly string[];
   readonly deniedNames: readonly string[];
   readonly ordersPerAccount: number | undefined;
+  readonly profile: string | undefined;
 }
 
 export interface PolicyConfig extends AccountPolicyConfig {

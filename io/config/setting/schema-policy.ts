@@ -35,6 +35,14 @@ const FOR_ACCOUNTS: Keys<AccountPolicyConfig> = {
     doc: 'Maximum orders per account per hour.',
     breaks: 'Allow for hosts that share an account and renew at the same time.',
   },
+  profile: {
+    type: 'text',
+    format: 'profile-name',
+    optional: true,
+    example: 'tlsserver',
+    doc: 'Profile to impose on every order, whether or not the client requests one.',
+    breaks: 'Orders that request another profile are rejected.',
+  },
 };
 
 export const POLICY: Keys<PolicyConfig> = {
@@ -46,7 +54,7 @@ export const POLICY: Keys<PolicyConfig> = {
     max: 1000000,
     optional: true,
     example: 20,
-    doc: 'Maximum orders per name per hour, across all accounts.',
+    doc: 'Maximum per name per hour: orders from each account, and certificates for all together.',
     breaks: 'Allow for hosts that serve the same name and renew at the same time.',
   },
   orders_per_address: {

@@ -10,7 +10,7 @@ type Table = {
   readonly [section: string]: { readonly shared?: string; readonly perNode?: string };
 };
 
-const ACCOUNT_POLICY = 'allowed_names denied_names orders_per_account';
+const ACCOUNT_POLICY = 'allowed_names denied_names orders_per_account profile';
 
 const SCOPES: Table = {
   '': { shared: 'base_url former_base_urls', perNode: 'listen_addr ca_listen_addr' },

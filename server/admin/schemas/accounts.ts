@@ -50,6 +50,8 @@ export const DEACTIVATED_ACCOUNT: Schema = object(
 
 const KID = text('Key ID.');
 const USED_BY = nullable(text('ID of the account that registered with this single-use key.'));
+const GRANTS = texts('Names that its accounts get without a challenge, unless the key is revoked.');
+const PROFILE = nullable(text('Profile imposed on its accounts.'));
 
 export const EAB_KEY_PAGE: Schema = page(
   object<BindingItem>('EabKey', 'An EAB key, without its HMAC key.', {
@@ -59,6 +61,8 @@ export const EAB_KEY_PAGE: Schema = page(
       "`free`: single-use and not used yet. `shared`: any number of accounts can use it. `disabled`: the nodes' config files disagree about it.",
     ),
     account: USED_BY,
+    grants: GRANTS,
+    profile: PROFILE,
     createdMs: nullable(time('Creation time')),
   }),
 );
@@ -66,6 +70,8 @@ export const EAB_KEY_PAGE: Schema = page(
 export const NEW_EAB_KEY: Schema = object('NewEabKey', 'The new EAB key.', {
   kid: KID,
   state: choice(['free', 'shared'], '`free`: single-use. `shared`: any number of accounts.'),
+  grants: GRANTS,
+  profile: PROFILE,
   secret: text('HMAC key, in base64url. It cannot be retrieved later.'),
 });
 

@@ -1,0 +1,29 @@
+// Pre-authorized names. An account copies the grants of its EAB key when it registers, so it has those
+// of the key whose secret it proved, even if a partition let two keys have the same ID.
+// A granted authorization is valid from the start. It is never reused, and the gate checks the key
+// again before each signature.
+// Invariant: a node that knows of a key's revocation signs nothing on the strength of its grants.
+
+import { featureGate } from '../cluster/features.ts';
+import type { Transaction } from '../contract/akamu.ts';
+import { grantCovers } from '../contract/grant.ts';
+import type { Identifier } from '../contract/identifier.ts';
+import type { Draft } from '../crdt/record.ts';
+import { ACCOUNT } from '../object/kinds.ts';
+import { eabRecordOf, storedStatus } from '../object/records.ts';
+
+/** The ID of the EAB key that grants this name to the account; undefined if it needs a challenge. */
+export function grantingKey(tx: Transaction, account: Draft, name: Identifier): string | undefined {
+  const binding = ACCOUNT.read(account, 'eab');
+  if (!binding?.grants?.some((grant) => grantCovers(grant, name))) return undefined;
+  // An older node would finalize the order even after the key has been revoked.
+  if (!featureGate(tx, 'eab-policy').enabled) return undefined;
+  const key = eabRecordOf(tx, account);
+  if (key === undefined) tx.syncBarrier('a refusal');
+  return isGranting(key) ? binding.kid : undefined;
+}
+
+/** Whether the grants of an EAB key are in force. They are not if its record is missing. */
+export function isGranting(key: Draft | undefined): boolean {
+  return key !== undefined && storedStatus(key, 'status') === 'active';
+}
