@@ -13,6 +13,7 @@ import { ABSENT_CLIENTS, CLIENT_SCENARIOS } from './client-scenarios.ts';
 import { CLUSTER_SCENARIOS } from './cluster-scenarios.ts';
 import { DEVICE_SCENARIOS } from './device-scenarios.ts';
 import { DnsDesk } from './dns-desk.ts';
+import { GRANT_SCENARIOS } from './grant-scenarios.ts';
 import { LEGO_SCENARIOS } from './lego-scenarios.ts';
 import { LOG_SCENARIOS } from './log-scenarios.ts';
 import { MAIL_SCENARIOS } from './mail-scenarios.ts';
@@ -38,6 +39,7 @@ const scenarios = [
   ...RELYING_PARTY_SCENARIOS,
   ...OCSP_SCENARIOS,
   ...PROFILE_SCENARIOS,
+  ...GRANT_SCENARIOS,
   ...DEVICE_SCENARIOS,
   ...LOG_SCENARIOS,
   ...PERSISTENT_SCENARIOS,

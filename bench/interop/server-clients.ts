@@ -15,7 +15,8 @@ export const SERVER_CLIENTS: readonly Client[] = [
 
 export const TRAEFIK: Client = { title: 'Traefik', programs: ['traefik'], obtain: traefik };
 
-async function caddy(visit: Visit): Promise<string> {
+/** `more`: further settings of its ACME issuer. */
+export async function caddy(visit: Visit, more: object = {}): Promise<string> {
   const { home, name, directoryUrl, trustFile, httpPort, tlsAlpnPort } = visit;
   const [port = 0] = await freeStablePorts(1);
   const challenges = {
@@ -27,6 +28,7 @@ async function caddy(visit: Visit): Promise<string> {
     ca: directoryUrl,
     trusted_roots_pem_files: [trustFile],
     challenges,
+    ...more,
   };
   const site = { listen: [`127.0.0.1:${port}`], routes: [{ match: [{ host: [name] }] }] };
   const configFile = join(home, 'caddy.json');
