@@ -203,7 +203,7 @@ export class ServerNode {
       {
         // A restart after a failure needs a new connection.
         open: async (how) => (how.mustExist ? await openStore(config.database, how) : store),
-        primitives: createPrimitives(readers),
+        primitives: createPrimitives(readers, () => this.secret.current.keys('records')),
         authorities,
         secret: this.secret,
         validator,

@@ -156,7 +156,6 @@ function start(store: Store, replica: ReplicaState, fail: (error: unknown) => vo
     node: 'bench',
     replica,
     nonces: { issuer: issuerOf('bench'), boot: entropy(4), key: entropy(32) },
-    sealingKey: entropy(32),
     policy: { ...POLICY, log: { id: LOG, founder: 'bench', intervalMs: 1000 } },
     primitives: PRIMITIVES,
   });

@@ -129,9 +129,7 @@ export function createKey(
     ...(grants && { grants }),
     ...(profile !== undefined && { profile }),
   };
-  const sealed = toBase64Url(
-    tx.primitives.seal(tx.node.options.sealingKey, contextOf(id), content),
-  );
+  const sealed = toBase64Url(tx.primitives.seal(contextOf(id), content));
   tx.put('eab', id, { made: first(at, made), status: 'active', secret: first(at, sealed) });
   audit(tx, { kind: 'eab-created', kid, grants: grants?.join(','), profile, by });
   return true;
@@ -197,7 +195,7 @@ function isConfigured({ primitives }: Transaction, { eabKeys }: Policy, id: stri
 }
 
 function publish(tx: Transaction, kid: string, secret: Uint8Array): void {
-  const { sealingKey, node } = tx.node.options;
+  const { node } = tx.node.options;
   const id = externalKeyId(tx.primitives, kid);
   const record = tx.get('eab', id);
   if (record !== undefined && isWithdrawn(record)) {
@@ -222,7 +220,7 @@ function publish(tx: Transaction, kid: string, secret: Uint8Array): void {
   }
   if (isUnenforceable(tx, kid)) return;
   // Nodes that do not list the key get its secret from the record.
-  const sealed = toBase64Url(tx.primitives.seal(sealingKey, contextOf(id), secret));
+  const sealed = toBase64Url(tx.primitives.seal(contextOf(id), secret));
   const { secret: original, replacement } = current.fields;
   if (original === undefined) tx.put('eab', id, { secret: first(tx.timestamp(), sealed) });
   else if ((listed !== undefined || isAgreed) && valueOf(replacement ?? original) !== sealed) {
@@ -232,13 +230,13 @@ function publish(tx: Transaction, kid: string, secret: Uint8Array): void {
 
 /** The secret that a binding must be signed with; undefined if the key is unknown or disabled. */
 function secretOf(tx: Transaction, kid: string, record: Draft | undefined): Uint8Array | undefined {
-  const { sealingKey, node } = tx.node.options;
+  const { node } = tx.node.options;
   const id = externalKeyId(tx.primitives, kid);
   const configured = tx.policy.eabKeys.get(kid);
   const stored = (field: string): Uint8Array | undefined => {
     const text = valueOf(record?.fields[field]);
     const sealed = typeof text === 'string' ? fromBase64Url(text) : undefined;
-    return sealed && tx.primitives.unseal(sealingKey, contextOf(id), sealed);
+    return sealed && tx.primitives.unseal(contextOf(id), sealed);
   };
   if (configured === undefined && entriesOf(record).length === 0) return stored('secret');
   if (tx.isSingleNode) return configured;

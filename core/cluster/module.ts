@@ -7,15 +7,21 @@ import { clusterStatus, registerNode, removeNode, SINGLE_NODE } from './commands
 import { receiveForwarded } from './forwarding.ts';
 import { receiveRedemption } from './redeem.ts';
 import { answerRedemption } from './redeem-issuer.ts';
+import { confirmSecret, rekey, rekeyMembers, rekeyProgress, SECRET_SHARE } from './rekey.ts';
 import { announceRotation, mayRotate } from './rotation.ts';
 
 export const cluster = {
+  kinds: [SECRET_SHARE],
   commands: {
     status: inCluster((tx, gossip, _: unknown) => clusterStatus(tx, gossip)),
     register: { ...inCluster(registerNode), isAcknowledged: true },
     remove: { ...inCluster(removeNode), isAcknowledged: true },
     'may-rotate': inCluster(mayRotate),
     rotated: inCluster(announceRotation),
+    'rekey-members': { run: rekeyMembers },
+    rekey: { run: rekey, isAcknowledged: true },
+    'confirm-secret': { run: confirmSecret, runsUnready: true },
+    'rekey-progress': { run: rekeyProgress },
   },
   jobs: {
     'announce-settings': {

@@ -23,8 +23,6 @@ export interface NodeOptions extends Options {
   readonly policy: Policy;
   readonly primitives: Primitives;
   readonly nonces: NonceIdentity;
-  /** Encrypts secrets in records: 32 bytes, the same on every node. */
-  readonly sealingKey: Uint8Array;
   readonly limits?: Options['limits'] & { readonly nonceWindow?: number };
 }
 

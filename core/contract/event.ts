@@ -46,6 +46,7 @@ interface Fields {
   'node-replaced': { node: string; successor: string };
   'node-reinstated': { node: string };
   'node-key-rotated': { node: string } & MaybeBy;
+  'secret-rotated': { generation: number; fingerprint: string } & MaybeBy;
   'peer-introduced': { peer: string; node: string };
   'operator-created': Operator & Rights & By;
   'operator-role-changed': Operator & Rights & By;
@@ -98,6 +99,7 @@ const EVENTS = {
       'gossip: node reinstated'],
     'node-key-rotated': ['info', 'gossip', 'node KEM key rotated',
       'gossip: this node has replaced its KEM key'],
+    'secret-rotated': ['warn', 'gossip', 'cluster secret rotated', 'gossip: cluster secret rotated'],
     'peer-introduced': ['info', 'gossip', 'peer introduced itself',
       'gossip: peer introduced itself'],
     'operator-created': ['info', 'operator', 'operator created', 'operator: operator created'],

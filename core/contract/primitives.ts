@@ -53,12 +53,12 @@ export interface Primitives {
     data: Uint8Array | string,
   ): Uint8Array;
   /**
-   * Seals a secret for storage in a record, with authenticated encryption under a 32-byte key and a
-   * context. It is deterministic.
+   * Seals a secret for storage in a record, with authenticated encryption under the cluster
+   * secret and a context. It is deterministic until that secret is rotated.
    */
-  seal(key: Uint8Array, context: string, content: Uint8Array): Uint8Array;
-  /** Opens a sealed secret; undefined if the key, the context or the data is wrong. */
-  unseal(key: Uint8Array, context: string, sealed: Uint8Array): Uint8Array | undefined;
+  seal(context: string, content: Uint8Array): Uint8Array;
+  /** Opens a sealed secret; undefined if it is from another cluster or context, or is damaged. */
+  unseal(context: string, sealed: Uint8Array): Uint8Array | undefined;
   /** Checks a JWK (members, point on curve, RSA size 2048…8192, ML-DSA length) and describes it. */
   readKey(jwk: unknown): Reading<KeyFacts>;
   /**

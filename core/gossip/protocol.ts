@@ -18,6 +18,8 @@ export const FEATURES = {
   'ca-chains': 1,
   /** EAB keys grant names and impose profiles. */
   'eab-policy': 1,
+  /** Nodes take over a rotated cluster secret. */
+  'cluster-rekey': 1,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

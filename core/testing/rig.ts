@@ -74,16 +74,19 @@ export function encodeCsr(csr: PlainCsr): string {
 }
 
 /** Real hashing and signatures; CSRs and certificates are JSON. */
-export const PRIMITIVES: Primitives = createPrimitives({
-  readCsr: (der) => {
-    const reading = readPlain(der, isPlainCsr);
-    if (!reading.ok) return reading;
-    const value = { thumbprint: reading.value.spkiHash, keyType: 'ec:P-256', ...reading.value };
-    return { ok: true, value };
+export const PRIMITIVES: Primitives = createPrimitives(
+  {
+    readCsr: (der) => {
+      const reading = readPlain(der, isPlainCsr);
+      if (!reading.ok) return reading;
+      const value = { thumbprint: reading.value.spkiHash, keyType: 'ec:P-256', ...reading.value };
+      return { ok: true, value };
+    },
+    readCertificate: (der) => readPlain(der, isPlainCertificate),
+    readAttestation,
   },
-  readCertificate: (der) => readPlain(der, isPlainCertificate),
-  readAttestation,
-});
+  () => [new Uint8Array(32).fill(9)],
+);
 
 function readPlain<T>(der: Uint8Array, isOne: (value: unknown) => value is T): Reading<T> {
   try {
@@ -181,7 +184,6 @@ export class Rig {
       replica: this.#replicaOf(options, node),
       ...(options.gossip !== undefined && { gossip: options.gossip }),
       nonces: { issuer: issuerOf(node), boot: bootOf(this.database), key: new Uint8Array(32) },
-      sealingKey: new Uint8Array(32).fill(9),
       policy: this.policy,
       primitives: PRIMITIVES,
       ...(options.limits !== undefined && { limits: options.limits }),

@@ -159,6 +159,9 @@ export interface Channel {
    */
   renew(keys: NodeKeys): Promise<void>;
 
+  /** From now on, handshakes need this secret. Sessions with members are unaffected. */
+  rekey(clusterSecret: Uint8Array): void;
+
   stats(): ChannelStats;
   /** Stops the worker thread. Pending and later calls reject with an Error. */
   close(): Promise<void>;

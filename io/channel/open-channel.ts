@@ -69,7 +69,7 @@ class ThreadedChannel implements Channel {
   readonly #nowMs: () => number;
   readonly #monoMs: () => number;
   readonly #limits: ChannelLimits;
-  readonly #identityKey: Uint8Array;
+  #identityKey: Uint8Array;
   readonly #thread: SealingThread;
   readonly #fast: FastChannel;
   readonly #admission: Admission;
@@ -259,6 +259,10 @@ class ThreadedChannel implements Channel {
     // Publish the new key only once the thread can open messages sealed to it.
     await this.#thread.run(['keys', keys]);
     this.#descriptor = descriptor;
+  }
+
+  rekey(clusterSecret: Uint8Array): void {
+    this.#identityKey = clusterKey(clusterSecret, 'identity');
   }
 
   stats(): ChannelStats {

@@ -1,14 +1,16 @@
 // The production implementation of the core's primitives, on node:crypto (OpenSSL) and noble.
-// Invariant: every function depends only on its arguments; caches affect speed only.
+// Invariant: every function depends only on its arguments and the sealing keys;
+// caches affect speed only.
 // Never here: signing, key generation, randomness, X.509 (injected by the server).
 
 import { hash } from 'node:crypto';
 import type { KeyFacts, Primitives } from '../../core/contract/primitives.ts';
+import { assert } from '../../core/lib/assert.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
 import type { Reading } from '../../core/lib/json.ts';
 import { readJwk } from './jwk.ts';
 import { PublicKeyCache } from './public-key-cache.ts';
-import { seal, unseal } from './sealing.ts';
+import { seal, unsealAny } from './sealing.ts';
 import { verifySignature } from './signature.ts';
 
 /** The functions that the server injects: X.509, attestation and an optional weak-key check. */
@@ -24,13 +26,21 @@ const NO_ATTESTATION = {
   reason: 'device attestation is not enabled on this server',
 } as const;
 
-export function createPrimitives(x509: X509Functions): Primitives {
+/** `sealingKeys` returns the key for secrets in records, followed by the earlier ones. */
+export function createPrimitives(
+  x509: X509Functions,
+  sealingKeys: () => readonly Uint8Array[] = () => [],
+): Primitives {
   const keys = new PublicKeyCache();
   return {
     sha256,
     hmac,
-    seal,
-    unseal,
+    seal: (context, content) => {
+      const [key] = sealingKeys();
+      assert(key !== undefined, 'sealing needs a key');
+      return seal(key, context, content);
+    },
+    unseal: (context, sealed) => unsealAny(sealingKeys(), context, sealed),
     readKey: (jwk) => readKey(jwk, keys, x509.judgeSpki),
     verify: (alg, jwk, message, signature) => verifySignature(alg, jwk, message, signature, keys),
     readCsr: (der, devices) => x509.readCsr(der, devices),

@@ -21,7 +21,6 @@ const OPTIONS: NodeOptions = {
   node: 'a',
   replica: emptyReplica(SCHEMA, 'a.1', '1'),
   nonces: { issuer: new Uint8Array(8), boot: new Uint8Array(4), key: NONCE_KEY },
-  sealingKey: NONCE_KEY,
   policy: {
     baseUrl: 'https://ca.test',
     formerBaseUrls: [],
@@ -51,7 +50,7 @@ const OPTIONS: NodeOptions = {
     eabKeys: new Map([['kid', SECRET]]),
     renewalRetryAfterSecs: 1,
   },
-  primitives: createPrimitives({ readCsr: refuse, readCertificate: refuse }),
+  primitives: createPrimitives({ readCsr: refuse, readCertificate: refuse }, () => [NONCE_KEY]),
 };
 const NONCE: Input = {
   kind: 'request',

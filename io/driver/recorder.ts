@@ -84,14 +84,14 @@ function listening(primitives: Primitives, keyed: Uint8Array[]): Primitives {
       keyed.push(mac);
       return mac;
     },
-    seal: (key, context, content) => {
-      const sealed = primitives.seal(key, context, content);
+    seal: (context, content) => {
+      const sealed = primitives.seal(context, content);
       keyed.push(sealed);
       return sealed;
     },
     // Record only success or failure: the content is secret, and is used only as a MAC key.
-    unseal: (key, context, sealed) => {
-      const content = primitives.unseal(key, context, sealed);
+    unseal: (context, sealed) => {
+      const content = primitives.unseal(context, sealed);
       keyed.push(Uint8Array.of(content === undefined ? 0 : 1));
       return content;
     },

@@ -62,7 +62,6 @@ export function withoutKeys({
     ...rest,
     replica: stored,
     nonces: { ...nonces, key: new Uint8Array() },
-    sealingKey: new Uint8Array(),
     policy: withoutSecrets(policy),
   };
 }

@@ -96,8 +96,8 @@ export class ClusterSecret {
   }
 
   /** This secret with a new random seed. */
-  rotate(generation: number, seed: Uint8Array): ClusterSecret {
-    return new ClusterSecret([...this.#seeds, seedOf(generation, seed)]);
+  rotate(seed: Uint8Array): ClusterSecret {
+    return new ClusterSecret([...this.#seeds, seedOf(this.generation + 1, seed)]);
   }
 
   /** This secret with the rotations of another copy of it. */

@@ -90,16 +90,16 @@ export function nodeKeyFacts(keys: NodeKeys, clusterSecret: Uint8Array): NodeKey
   ]);
 }
 
-/** The keys a database holds; undefined when it has none. Throws NodeKeyError. */
+/** The keys a database holds, under any of these secrets; undefined if none. Throws NodeKeyError. */
 export function readNodeKeys(
   facts: ReadonlyMap<string, string>,
-  clusterSecret: Uint8Array,
+  ...clusterSecrets: readonly Uint8Array[]
 ): NodeKeys | undefined {
   if (NODE_KEY_FACTS.every((name) => !facts.has(name))) return undefined;
   const descriptor = readDescriptorFact(factOf(facts, 'node-key/descriptor'));
-  const key = clusterKey(clusterSecret, 'node keys');
+  const wrappingKeys = clusterSecrets.map((secret) => clusterKey(secret, 'node keys'));
   const open = (name: FactName): Uint8Array =>
-    unwrap(key, name, descriptor.node, factOf(facts, name));
+    unwrap(wrappingKeys, name, descriptor.node, factOf(facts, name));
   const keys = { signing: open('node-key/signing'), kemSeeds: seedsOf(open('node-key/kem')) };
   requireMatch(keys, descriptor);
   return { ...keys, descriptor };
@@ -140,25 +140,30 @@ function wrap(key: Uint8Array, fact: FactName, node: string, secret: Uint8Array)
   return `v1.${node}.${sealed.toString('base64url')}`;
 }
 
-function unwrap(key: Uint8Array, fact: FactName, node: string, text: string): Uint8Array {
+function unwrap(
+  keys: readonly Uint8Array[],
+  fact: FactName,
+  node: string,
+  text: string,
+): Uint8Array {
   const [, owner, sealedText] = WRAPPED.exec(text) ?? [];
   const sealed = sealedText === undefined ? undefined : fromBase64Url(sealedText);
   if (sealed === undefined) throw new NodeKeyError(fact, 'it is malformed');
   if (owner !== node) throw new NodeKeyError(fact, `it belongs to node ${owner}, not to ${node}`);
-  try {
-    const nonce = sealed.subarray(0, NONCE_BYTES);
-    const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES })
-      .setAAD(wrappedFor(fact, node))
-      .setAuthTag(sealed.subarray(-TAG_BYTES));
-    const secret = decipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES));
-    decipher.final();
-    return new Uint8Array(secret);
-  } catch {
-    throw new NodeKeyError(
-      fact,
-      'it is corrupted, or was encrypted with a different cluster secret',
-    );
+  for (const key of keys) {
+    try {
+      const nonce = sealed.subarray(0, NONCE_BYTES);
+      const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES })
+        .setAAD(wrappedFor(fact, node))
+        .setAuthTag(sealed.subarray(-TAG_BYTES));
+      const secret = decipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES));
+      decipher.final();
+      return new Uint8Array(secret);
+    } catch {
+      // It may predate a rotation of the cluster secret.
+    }
   }
+  throw new NodeKeyError(fact, 'it is corrupted, or was encrypted with a different cluster secret');
 }
 
 /** Associated data that binds a wrapped secret to its name and its node. */

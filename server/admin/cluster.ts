@@ -3,6 +3,7 @@
 
 import { SINGLE_NODE } from '../../core/cluster/commands.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
+import { LIMITS } from '../../core/lib/limits.ts';
 import type { ValueOf } from '../../core/modules.ts';
 import { done, refusal } from '../../core/runtime/result.ts';
 import type { GossipConfig } from '../../io/config/index.ts';
@@ -11,7 +12,7 @@ import { NODE_ID } from '../../io/identity/node-id.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import { OWN_URL } from '../peer/contact-errors.ts';
 import { type Route, route } from './route.ts';
-import { CLUSTER_STATUS, MEMBERSHIP, NODE_IDENTITY } from './schemas/cluster.ts';
+import { CLUSTER_STATUS, MEMBERSHIP, NODE_IDENTITY, SECRET_STATUS } from './schemas/cluster.ts';
 import { Mistake } from './shape.ts';
 import { isSyncOverdue } from './sync-overdue.ts';
 
@@ -105,6 +106,32 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     run: async ({ node: { cluster }, who }) => {
       return cluster === undefined ? SINGLE_NODE : cluster.rotate(who.name);
     },
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/gossip/secret',
+    least: 'auditor',
+    does: 'Get the generation of the cluster secret, and which nodes have confirmed it.',
+    returns: SECRET_STATUS,
+    run: ({ node }) => node.rekey.status(),
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/gossip/secret',
+    least: 'administrator',
+    tokenless: 'never',
+    does: 'Rotate the cluster secret. Every node must be reachable.',
+    returns: SECRET_STATUS,
+    body: {
+      nodes: {
+        type: 'texts',
+        max: LIMITS.members + 1,
+        optional: true,
+        example: ['ID'],
+        doc: 'The IDs of the nodes that may get the new secret. Fails if the cluster has others.',
+      },
+    },
+    run: ({ node, body, who }) => node.rekey.start(body.nodes, who.name),
   }),
 ];
 

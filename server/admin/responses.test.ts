@@ -135,6 +135,7 @@ test('responses about the cluster match their schemas', () => {
     await api.fails('conflict', 'POST', '/admin/gossip/remove', { node: a.node });
     await api.ok('POST', '/admin/gossip/remove', { node: b.node, force: true });
     await api.ok('GET', '/admin/gossip/status');
+    await api.ok('POST', '/admin/gossip/secret', {});
   });
 });
 

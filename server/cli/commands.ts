@@ -199,6 +199,22 @@ export const COMMANDS: readonly Command[] = [
     run: showStatus,
   },
   {
+    words: ['cluster', 'rekey'],
+    summary: 'Rotate the cluster secret, for example after a node was stolen.',
+    details: [
+      'Gives all current nodes a new cluster secret while they run. After that, earlier copies of',
+      'the CA files can neither join the cluster nor decrypt new data. Remove a lost node first:',
+      'every remaining node must be reachable. Web console sessions end; tokens and EAB keys keep',
+      'working. This does not replace the CA key: see `akamu ca renew --new-key`.',
+    ],
+    options: [
+      ...SERVER_OPTIONS,
+      { name: 'yes', short: 'y', doc: 'Skip the confirmation prompt.' },
+      { name: 'json', doc: 'Print the result as JSON.' },
+    ],
+    run: later(async () => (await import('./rekey.ts')).rekeyCluster),
+  },
+  {
     words: ['node', 'identity'],
     summary: "Show a node's ID, URL and public keys.",
     details: [

@@ -53,7 +53,8 @@ export function removeNode(values: OptionValues, context: Context): Promise<Exit
     const peers = config.gossip?.discovery
       ? ''
       : 'delete its URL from [gossip] peers on the other nodes, run akamu reload\n  on them, and ';
-    context.tell(`next: ${peers}delete the CA key from the removed host\n`);
+    context.tell(`next: ${peers}delete the CA files from the removed host\n`);
+    context.tell('if you cannot, that host can join again until you run: akamu cluster rekey\n');
   });
 }
 

@@ -41,6 +41,7 @@ import type { NodeSecret } from './node-secret.ts';
 import type { OwnCertificate } from './own-certificate.ts';
 import { type Authorities, authorityOf } from './policy.ts';
 import { createRotation, type KeyRotation } from './rotation.ts';
+import { SecretRotation } from './secret-rotation.ts';
 
 /** The interface of a running node for operators and jobs. */
 export interface OperatorSide {
@@ -63,6 +64,8 @@ export interface OperatorSide {
         readonly rotate: (by?: string) => Promise<Result | undefined>;
       }
     | undefined;
+  /** Rotates the cluster secret. */
+  readonly rekey: Pick<SecretRotation, 'start' | 'status'>;
   readonly records: Pick<Store, 'load' | 'select'>;
   /** Undefined where there is no issuance log. */
   readonly log: LogReader | undefined;
@@ -97,6 +100,7 @@ interface Running {
   readonly driver: Driver;
   readonly membership: Membership | undefined;
   readonly rotation: KeyRotation | undefined;
+  readonly rekey: SecretRotation;
 }
 
 /** Delays between attempts to reopen the database. The last one repeats. */
@@ -184,7 +188,7 @@ export class Engine {
   /** The view of this node for handling operator requests. */
   readonly operator = (): OperatorView => {
     if (this.#running === undefined) return 'stopped';
-    const { driver, membership, rotation, store } = this.#running;
+    const { driver, membership, rotation, rekey, store } = this.#running;
     const { log } = this.#policy;
     const cluster: OperatorSide['cluster'] = membership && {
       descriptor: membership.descriptor,
@@ -194,6 +198,7 @@ export class Engine {
     return {
       command: (command, by) => driver.command(command, by),
       cluster,
+      rekey,
       records: store,
       log: log && new LogReader(store, log.id),
       logFault: this.logFault,
@@ -291,7 +296,7 @@ export class Engine {
     const { authorities, primitives, validator, log, audited, watch } = this.#options;
     const boot = new Uint8Array(randomBytes(4));
     const identity = await loadIdentity(store, toHex(boot), membership?.descriptor.node);
-    const secret = this.#options.secret.current;
+    const { secret } = this.#options;
     const notices = new Notices(log);
     const { node, door } = this.#makeNode(toHex(boot), {
       ...identity,
@@ -301,9 +306,8 @@ export class Engine {
       nonces: {
         issuer: fromBase64Url(identity.node)!.slice(0, 8),
         boot,
-        key: secret.key('nonces'),
+        key: secret.current.key('nonces'),
       },
-      sealingKey: secret.key('records'),
     });
     const driver = new Driver(door, {
       now: hostNow,
@@ -333,7 +337,8 @@ export class Engine {
       return;
     }
     const rotation = membership && createRotation(driver, membership.rotation);
-    this.#running = { store, node, driver, membership, rotation };
+    const rekey = new SecretRotation({ secret, driver, store, membership, log });
+    this.#running = { store, node, driver, membership, rotation, rekey };
   }
 
   #makeNode(boot: string, options: NodeOptions): { readonly node: Node; readonly door: Steppable } {
@@ -352,7 +357,8 @@ export class Engine {
     void calls?.checkOwnUrl();
     this.#recordOwn();
     const running = this.#running;
-    running?.store.check().catch((error: unknown) => {
+    if (running === undefined) return;
+    Promise.all([running.store.check(), running.rekey.follow()]).catch((error: unknown) => {
       const isBusy = error instanceof StoreError && error.fault === 'overloaded';
       if (!isBusy && running === this.#running) running.driver.fail(error);
     });

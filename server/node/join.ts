@@ -50,6 +50,10 @@ export interface Membership {
   readonly calls: Calls;
   readonly rotation: RotationOptions;
   readonly clusterSecret: Uint8Array;
+  /** The node's newest keys. */
+  readonly keys: () => NodeKeys;
+  /** Stores them under the secret that was last saved, and binds the database to that. */
+  readonly rewrapKeys: () => Promise<void>;
 }
 
 /** Rejects with a NodeKeyError that names the fix when the keys cannot be used. */
@@ -60,16 +64,20 @@ export async function joinCluster(
   hooks: Required<Pick<ChannelOptions, 'died' | 'outdated'>>,
 ): Promise<Membership> {
   const { config, log, metrics } = options;
-  const clusterSecret = secret.current.key('membership');
   const notices = new Notices(log);
-  const keep = (keys: NodeKeys): Promise<void> =>
-    store.commit({ records: [], forget: [], meta: nodeKeyFacts(keys, clusterSecret) });
-  const known = readNodeKeys(await store.meta(), clusterSecret);
+  const known = readNodeKeys(await store.meta(), ...secret.current.keys('membership'));
   const first = known ?? makeNodeKeys(options.url, Date.now());
-  if (known === undefined) await keep(first);
+  let kept = first;
+  const keep = (keys: NodeKeys, more: Iterable<[string, string]> = []): Promise<void> => {
+    kept = keys;
+    const meta = new Map([...nodeKeyFacts(keys, secret.durable.key('membership')), ...more]);
+    return store.commit({ records: [], forget: [], meta });
+  };
+  // The secret may have been rotated by copying its file here.
+  if (known === undefined || secret.durable.generation > 0) await keep(first);
   const channel = openChannel({
     keys: first,
-    clusterSecret,
+    clusterSecret: secret.current.key('membership'),
     nowMs: Date.now,
     limits: channelLimits(config),
     ...hooks,
@@ -93,8 +101,12 @@ export async function joinCluster(
     gossip: gossipOptions(config, secret.current, keys.descriptor),
     channel,
     calls,
-    clusterSecret,
-    rotation: { keys, clusterSecret, store, channel, wallMs: Date.now, notices },
+    get clusterSecret() {
+      return secret.current.key('membership');
+    },
+    keys: () => kept,
+    rewrapKeys: () => keep(kept, secret.metadata),
+    rotation: { keys, keep, channel, wallMs: Date.now, notices },
   };
 }
 

@@ -28,6 +28,7 @@ export const MAKE_WRITABLE: string =
 
 export class NodeSecret {
   readonly file: string;
+  #durable: ClusterSecret | undefined;
   #current: ClusterSecret;
   readonly #caKeyIds: readonly string[];
 
@@ -41,26 +42,39 @@ export class NodeSecret {
     return this.#current;
   }
 
+  /** The secret that the next start will find. It lags while the file cannot be written. */
+  get durable(): ClusterSecret {
+    return this.#durable ?? this.#current;
+  }
+
   /** Takes over the rotations of another copy of the secret, in memory. */
   adopt(other: ClusterSecret): void {
+    this.#durable ??= this.#current;
     this.#current = this.#current.merge(other);
   }
 
-  /** Writes the file, unless it is up to date. Throws if it cannot be written. */
-  save(): void {
+  /**
+   * Writes the file unless it is up to date, or with `next` in any case, and then uses that secret.
+   * Throws if the file cannot be written.
+   */
+  save(next?: ClusterSecret): void {
+    const own = next ?? this.#current;
     const saved = readSecretFile(this.file);
     // Nodes on one host may share the file, and another may have written a later rotation.
-    const secret = saved === undefined ? this.#current : this.#current.merge(saved.secret);
+    const secret = saved === undefined ? own : own.merge(saved.secret);
     const caKeyIds = [...new Set([...(saved?.caKeyIds ?? []), ...this.#caKeyIds])];
     const isSame =
+      next === undefined &&
       saved?.caKeyIds.length === caKeyIds.length &&
       JSON.stringify(saved.secret.encode()) === JSON.stringify(secret.encode());
     if (!isSame) writeSecretFile(this.file, { secret, caKeyIds });
+    this.#current = own;
+    this.#durable = undefined;
   }
 
-  /** The metadata that binds a database to the current secret. */
+  /** The metadata that binds a database to the durable secret. */
   get metadata(): Map<string, string> {
-    return new Map([[FINGERPRINT, this.#current.fingerprint]]);
+    return new Map([[FINGERPRINT, this.durable.fingerprint]]);
   }
 
   /** Saves the secret and binds the database to it. Call after startup has succeeded. */

@@ -8,7 +8,12 @@ import { statusOf } from '../../core/contract/admin-response.ts';
 import type { Command } from '../../core/modules.ts';
 import { done, type Result, refusal } from '../../core/runtime/result.ts';
 import type { Driver } from '../../io/driver/driver.ts';
-import { makeNodeKeys, type NodeKeys, readNodeKeys } from '../../io/identity/node-keys.ts';
+import {
+  makeNodeKeys,
+  type NodeKeys,
+  nodeKeyFacts,
+  readNodeKeys,
+} from '../../io/identity/node-keys.ts';
 import type { Batch } from '../../io/store/store.ts';
 import { createRotation, type KeyRotation } from './rotation.ts';
 
@@ -33,10 +38,9 @@ class Host {
     this.#verdict = verdict;
     this.rotation = createRotation(this, {
       keys: KEYS,
-      clusterSecret: SECRET,
       wallMs: () => NOW,
       notices: { say: (level, line) => this.said.push(`${level} ${line}`) },
-      store: { commit: ({ meta }) => this.#do('commit', () => this.#store(meta)) },
+      keep: (keys) => this.#do('commit', () => this.#store(nodeKeyFacts(keys, SECRET))),
       channel: {
         renew: (keys) =>
           this.#do('renew', () => {

@@ -3,8 +3,7 @@
 import { Rotation } from '../../core/host/rotation.ts';
 import type { Channel } from '../../io/channel/channel.ts';
 import type { Driver } from '../../io/driver/driver.ts';
-import { type NodeKeys, nodeKeyFacts, rotateKemKey } from '../../io/identity/node-keys.ts';
-import type { Store } from '../../io/store/store.ts';
+import { type NodeKeys, rotateKemKey } from '../../io/identity/node-keys.ts';
 import type { Notices } from '../peer/peer-log.ts';
 
 export type KeyRotation = Rotation<NodeKeys>;
@@ -12,8 +11,8 @@ export type KeyRotation = Rotation<NodeKeys>;
 export interface RotationOptions {
   /** The keys in the database. */
   readonly keys: NodeKeys;
-  readonly clusterSecret: Uint8Array;
-  readonly store: Pick<Store, 'commit'>;
+  /** Stores new keys durably. */
+  readonly keep: (keys: NodeKeys) => Promise<void>;
   readonly channel: Pick<Channel, 'renew'>;
   readonly wallMs: () => number;
   readonly notices: Pick<Notices, 'say'>;
@@ -29,7 +28,7 @@ const MESSAGES = {
 
 export function createRotation(
   driver: Pick<Driver, 'command' | 'fail'>,
-  { keys: current, clusterSecret, store, channel, wallMs, notices }: RotationOptions,
+  { keys: current, keep, channel, wallMs, notices }: RotationOptions,
 ): KeyRotation {
   // After an error the stored key is unknown, so the node restarts from the database.
   const fail = (error: unknown): void => {
@@ -41,10 +40,7 @@ export function createRotation(
     wallMs,
     descriptor: () => current.descriptor,
     generate: (madeMs) => rotateKemKey(current, madeMs),
-    store: (keys, done) => {
-      const meta = nodeKeyFacts(keys, clusterSecret);
-      store.commit({ records: [], forget: [], meta }).then(done).catch(fail);
-    },
+    store: (keys, done) => void keep(keys).then(done).catch(fail),
     use: (keys, done) => {
       current = keys;
       channel.renew(keys).then(done).catch(fail);

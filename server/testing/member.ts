@@ -185,7 +185,9 @@ export class Member {
     const engine = new Engine(
       {
         open: (how) => openStore(database, how),
-        primitives: createPrimitives({ readCsr, readCertificate, judgeSpki: readPublicKey }),
+        primitives: createPrimitives({ readCsr, readCertificate, judgeSpki: readPublicKey }, () =>
+          secret.current.keys('records'),
+        ),
         authorities,
         secret,
         validator: options.validator ?? ALWAYS_PROVEN,

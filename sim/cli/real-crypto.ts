@@ -17,7 +17,7 @@ import { makeIssuer } from '../../server/x509/issuer.ts';
 import { type CaKey, readCaKey } from '../../server/x509/keys.ts';
 import { makeCsr } from '../../server/x509/make-csr.ts';
 import { encodeName } from '../../server/x509/name.ts';
-import { readToken, type SimCrypto, type SimKey } from '../lib/crypto.ts';
+import { readToken, SEALING_KEY, type SimCrypto, type SimKey } from '../lib/crypto.ts';
 
 /** The PKCS#8 prefix of a 32-byte Ed25519 private key (RFC 8410 §7). */
 const PKCS8_HEAD = '302e020100300506032b657004220420';
@@ -25,9 +25,12 @@ const ROOT_FROM_MS = 1_500_000_000_000;
 const ROOT_TO_MS = 4_000_000_000_000;
 
 export function realCrypto(): SimCrypto {
-  const primitives = createPrimitives({
-    ...{ readCsr, readCertificate, readAttestation: readToken },
-  });
+  const primitives = createPrimitives(
+    {
+      ...{ readCsr, readCertificate, readAttestation: readToken },
+    },
+    () => [SEALING_KEY],
+  );
   const authority = makeAuthority();
   return {
     primitives,

@@ -89,14 +89,16 @@ export function cheapCrypto(validityMs: number = DEFAULT_VALIDITY_MS): SimCrypto
   };
 }
 
+export const SEALING_KEY: Uint8Array = new Uint8Array(32).fill(9);
+
 const PRIMITIVES: Primitives = {
   sha256: (data) => digestOf(data, SALT.sha),
   hmac: (hash, key, data) => {
     const tag = keyedDigest(key, data, SALT.mac + hash.length + hash.charCodeAt(3));
     return hash === 'sha256' ? tag : stretch(tag, hash === 'sha384' ? 48 : 64);
   },
-  seal,
-  unseal,
+  seal: (context, content) => seal(SEALING_KEY, context, content),
+  unseal: (context, sealed) => unseal(SEALING_KEY, context, sealed),
   readKey,
   verify: (alg, jwk, message, signature) => {
     return alg === 'ES256' && isEqual(signature, signatureOf(jwk['x'] ?? '', message));

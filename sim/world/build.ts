@@ -32,7 +32,6 @@ export const SHARED_KID = 'kid-shared';
 const KIDS = ['kid-0', 'kid-1', 'kid-2', 'kid-3', SHARED_KID] as const;
 const BOOT = stream('node.boot');
 const NONCE_KEY = new Uint8Array(32).fill(7);
-const SEALING_KEY = new Uint8Array(32).fill(9);
 /** Incarnations a node can take between two fresh databases. */
 const INCARNATIONS = 1000;
 
@@ -151,7 +150,6 @@ export function createNode(machine: Machine, env: Environment, crypto: SimCrypto
       boot: draws.bytes(4, BOOT, machine.index, machine.boot),
       key: NONCE_KEY,
     },
-    sealingKey: SEALING_KEY,
     policy: machine.voteFile.read(machine.policy),
     primitives: crypto.primitives,
     limits: {

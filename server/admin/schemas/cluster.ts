@@ -108,3 +108,18 @@ export const MEMBERSHIP: Schema = object('Membership', "The node's new membershi
   status: choice(['member', 'removed'], 'Membership state.'),
   successor: optional(text("ID of the member that now uses the removed node's URL, if any.")),
 });
+
+const SECRET_HOLDER = object('SecretHolder', 'A node, and its part in the last rotation.', {
+  node: NODE,
+  url: NODE_URL,
+  share: choice(
+    ['confirmed', 'pending', 'none'],
+    'Whether the node has saved the secret. `none` if the secret has not been rotated since the node joined.',
+  ),
+});
+
+export const SECRET_STATUS: Schema = object('ClusterSecret', 'The state of the cluster secret.', {
+  generation: integer('How many times it has been rotated.'),
+  fingerprint: text('Identifies the secret without revealing it.'),
+  members: list(SECRET_HOLDER, 'All nodes, this one first. Empty in single-node mode.'),
+});

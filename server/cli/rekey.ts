@@ -1,0 +1,73 @@
+// `akamu cluster rekey`: rotates the cluster secret, and waits until every member has the new one.
+// Invariant: it succeeds only if the members are those that were shown, and all have confirmed.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { printable } from '../../io/printable.ts';
+import type { SecretStatus } from '../node/secret-rotation.ts';
+import { AdminFailure, type AskedServer, askAdmin, requireAllowed } from './admin-client.ts';
+import { isAgreed } from './certificates.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues } from './command.ts';
+import { read, show, withConfig } from './server-command.ts';
+
+const PATH = '/admin/gossip/secret';
+const POLL_MS = 250;
+const MAX_POLLS = 240;
+const QUESTION =
+  'All web console sessions will end, and earlier invitations will stop working. Type "yes" to ' +
+  'rotate the cluster secret: ';
+const NEXT =
+  'new nodes now need the current cluster-secret.pem, or a new invitation\n' +
+  'next: take a new backup with --ca-files; if a node was stolen, replace the intermediate with: ' +
+  'akamu ca renew --new-key\n';
+
+type Members = SecretStatus['members'];
+
+export async function rekeyCluster(values: OptionValues, context: Context): Promise<ExitCode> {
+  let isDeclined = false;
+  const code = await withConfig('akamu cluster rekey', values, context, async (server) => {
+    await requireAllowed(server, 'POST', PATH);
+    const { members } = await statusOf(server);
+    if (members.length > 0) {
+      context.tell(`these nodes will get the new secret:\n${listOf(members)}`);
+    }
+    isDeclined = !(await isAgreed(values, context, QUESTION, 'the secret was not rotated'));
+    if (isDeclined) return;
+    const nodes = members.map(({ node }) => node);
+    const started = read<SecretStatus>(await askAdmin(server, 'POST', PATH, { nodes }), 'members');
+    show(values, context, await confirmed(server, started), ({ generation, fingerprint }) => {
+      return `rotated the cluster secret (generation ${generation}, ${fingerprint})\n`;
+    });
+    context.tell(NEXT);
+  });
+  return isDeclined ? EXIT.failure : code;
+}
+
+async function confirmed(server: AskedServer, started: SecretStatus): Promise<SecretStatus> {
+  const having = (share: Members[number]['share']): Members => {
+    return status.members.filter((member) => member.share === share);
+  };
+  let status = started;
+  for (let polls = 0; polls < MAX_POLLS && having('pending').length > 0; polls++) {
+    await sleep(POLL_MS);
+    status = await statusOf(server);
+  }
+  if (having('none').length > 0) {
+    throw new AdminFailure(
+      `the secret was rotated, but these nodes joined in the meantime:\n${listOf(having('none'))}` +
+        'remove them with akamu node remove --force, then run this command again',
+    );
+  }
+  if (having('pending').length === 0) return status;
+  throw new AdminFailure(
+    `the secret was rotated, but these nodes have not confirmed it:\n${listOf(having('pending'))}` +
+      'they may still admit the old secret; check their logs, then run this command again',
+  );
+}
+
+async function statusOf(server: AskedServer): Promise<SecretStatus> {
+  return read<SecretStatus>(await askAdmin(server, 'GET', PATH), 'members');
+}
+
+function listOf(members: Members): string {
+  return members.map(({ node, url }) => `  ${printable(node)}  ${printable(url)}\n`).join('');
+}
