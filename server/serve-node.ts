@@ -26,10 +26,10 @@ import { attestationPolicy, attestationRoots } from './node/attestation.ts';
 import { AuditFile } from './node/audit-file.ts';
 import { AuditLog } from './node/audit-log.ts';
 import { type CaSource, openAuthorities, rememberAuthorities } from './node/authorities.ts';
+import { localCopies, shareCopies } from './node/ca-copies.ts';
 import { tellOfEnds } from './node/ca-watch.ts';
 import { advertisedUrl, sharedFingerprints } from './node/cluster-options.ts';
 import { Engine } from './node/engine.ts';
-import { localCopies, shareReplacements } from './node/first-keys.ts';
 import type { ClusterOptions } from './node/join.ts';
 import { LiveConfig, type Reloaded } from './node/live-config.ts';
 import { LogUpkeep } from './node/log-upkeep.ts';
@@ -142,13 +142,13 @@ export class ServerNode {
     const ids = this.config.ca.map(({ id }) => id);
     const meta = localCopies(ids, this.authorities, this.secret.current);
     await this.store.commit({ records: [], forget: [], meta });
-    await this.shareReplacements();
+    await this.shareCopies();
   }
 
-  /** Tells the cluster of CA files that were replaced on this node. */
-  async shareReplacements(): Promise<void> {
+  /** Replicates what the cluster needs to know of this node's CA files. */
+  async shareCopies(): Promise<void> {
     const view = this.engine.operator();
-    if (view !== 'stopped') await shareReplacements(this.authorities, view, this.log);
+    if (view !== 'stopped') await shareCopies(this.authorities, view, this.log);
   }
 
   /** The issuer that currently signs for a CA: a successor, once the CA has been re-keyed. */

@@ -45,7 +45,7 @@ export class BackgroundTasks {
       secret: () => this.#node.secret.current,
       changed: (): void => {
         changed();
-        void this.#node.shareReplacements();
+        void this.#node.shareCopies();
       },
     };
     this.#stopWatchers.push(watchAuthorities(watch, caSource));

@@ -67,6 +67,7 @@ const TIGHTENED: readonly (readonly [
     /name constraints do not allow/,
     403,
   ],
+  [{ cas: [{ ...CA, isRevoked: true }] }, 'serverInternal', /"default" was revoked/, 503],
   [{ cas: [{ ...CA, keyHashes: ['leaf-key'] }] }, 'badCSR', /one of the CA's keys/, 400],
   [{ cas: [{ ...CA, validUntilMs: 1 }] }, 'serverInternal', /has expired/, 503],
   [{ cas: [{ ...CA, id: 'other' }] }, 'serverInternal', /is not loaded/, 503],

@@ -47,6 +47,15 @@ test('RFC 9773 §4.2, §4.3: anybody may ask, and learns of a window in the last
   assert.is(Math.round(days(end)), 62);
 });
 
+test('RFC 9773 §4.2: under a revoked CA the window has passed, and new orders fail', () => {
+  const { rig, client, id } = issued();
+  const cas = [{ ...POLICY.cas[0], isRevoked: true }] as const;
+  rig.submit({ kind: 'configure', policy: { ...POLICY, cas }, peers: undefined });
+  const { end } = client.get(`/acme/renewal-info/${id}`).body['suggestedWindow'];
+  assert.ok(Date.parse(end) < rig.now.wallMs);
+  refused(client.order(['a.example.com']), 'serverInternal', /was revoked/, 503);
+});
+
 test('RFC 9773 §4.2: a certificate of seconds or hours has a window too, and time to look for it', () => {
   const { rig, client } = issued();
   for (const [lifetimeMs, retryAfter] of [

@@ -21,6 +21,15 @@ test('property: the issuer is the latest key that was added at least two minutes
   );
 });
 
+test('the next key takes over at once from one that is revoked or expired, and never an earlier one', () => {
+  const ca = rekeyed([0]);
+  assert.is(issuingOf(ca, 1).generation, 0);
+  assert.is(issuingOf({ ...ca, revocation: {} }, 1).generation, 1);
+  assert.is(issuingOf({ ...ca, expiresMs: 1 }, 1).generation, 1);
+  const heirs = ca.heirs.map((heir) => ({ ...heir, revocation: {} }));
+  assert.is(issuingOf({ ...ca, heirs }, 200_000).generation, 1);
+});
+
 test('property: a node that lacks the keys of the last two minutes makes the same choice', () => {
   fc.assert(
     fc.property(ADDED, TIME, (added, nowMs) => {

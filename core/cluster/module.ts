@@ -21,7 +21,7 @@ export const cluster = {
     'rekey-members': { run: rekeyMembers },
     rekey: { run: rekey, isAcknowledged: true },
     'confirm-secret': { run: confirmSecret, runsUnready: true },
-    'rekey-progress': { run: rekeyProgress },
+    'rekey-progress': { run: rekeyProgress, runsUnready: true },
   },
   jobs: {
     'announce-settings': {

@@ -7,7 +7,7 @@ import { constraintAgainst } from '../../core/contract/name-constraints.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { toPem } from '../../io/files/pem.ts';
 import type { Certificate } from '../x509/certificate.ts';
-import { buildCrlAsync, type CrlContent, type RevokedEntry } from '../x509/crl.ts';
+import { buildCrlAsync, type CrlContent } from '../x509/crl.ts';
 import type { RevocationList } from '../x509/crl-reader.ts';
 import type { Issuer } from '../x509/issuer.ts';
 import { type CaKeyType, deriveSecret } from '../x509/keys.ts';
@@ -19,7 +19,7 @@ import { openCaFiles } from './files.ts';
 import { issueLeaf, issueLeafAsync } from './issue.ts';
 import { LEAF_PURPOSES, type LeafPolicy } from './leaf-policy.ts';
 import { keyIdsOf } from './lineage.ts';
-import type { CaDoor, CaFiles, Replacement } from './maker.ts';
+import type { CaDoor, CaFiles, Replacement, Revocation } from './maker.ts';
 
 export interface CertificateAuthority {
   readonly id: string;
@@ -49,7 +49,7 @@ export interface CertificateAuthority {
   readonly startsMs: number;
   readonly rootExpiresMs: number;
   /** The parent's CRL entry, if this key was revoked. */
-  readonly revocation: RevokedEntry | undefined;
+  readonly revocation: Revocation | undefined;
   /** The name and purpose constraints of its chain. */
   readonly limits: ChainLimits;
   /** Reasons why clients may reject certificates issued at this time. */

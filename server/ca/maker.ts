@@ -74,6 +74,11 @@ export interface LaterFile {
   readonly key?: string;
 }
 
+/** A CRL entry, and the CA certificate that it revokes. */
+export interface Revocation extends RevokedEntry {
+  readonly certificate: Certificate;
+}
+
 /** An issuer and its known parent certificates, nearest first. */
 export interface CaFiles {
   readonly issuer: Issuer;
@@ -81,8 +86,8 @@ export interface CaFiles {
   readonly alternate?: Chain['alternate'];
   /** The root's CRL (see `listSignerOf`). */
   readonly rootList?: RevocationList | undefined;
-  /** The CRL entry that revokes this key (revoked-key.ts). */
-  readonly revocation?: RevokedEntry;
+  /** Set if this key was revoked (revoked-key.ts). */
+  readonly revocation?: Revocation;
   /** Reasons why clients may reject issued certificates. */
   readonly doubts?: Chain['doubts'];
   /** Describes what was just created. */

@@ -6,12 +6,11 @@
 import { equalBytes } from '../../core/lib/bytes.ts';
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
 import type { Certificate } from '../x509/certificate.ts';
-import type { RevokedEntry } from '../x509/crl.ts';
 import type { RevocationList } from '../x509/crl-reader.ts';
 import { attempt } from '../x509/refusal.ts';
 import { certificatesIn } from './checks.ts';
 import { CaError } from './config.ts';
-import type { CaFiles, LaterFile } from './maker.ts';
+import type { CaFiles, LaterFile, Revocation } from './maker.ts';
 import { rootListIn } from './root-list.ts';
 
 /** The keys of a CA, as succession.ts lists them. */
@@ -58,10 +57,12 @@ export function requireUnrevoked({ files, heirs }: Keys, spki: Uint8Array): void
 function entriesFor(
   certificates: readonly Certificate[],
   lists: readonly RevocationList[],
-): readonly RevokedEntry[] {
-  return certificates.flatMap(({ issuer, serial }) => {
-    const own = lists.filter((list) => equalBytes(list.issuer, issuer));
-    return own.flatMap(({ revoked }) => revoked.filter((entry) => entry.serial === serial));
+): readonly Revocation[] {
+  return certificates.flatMap((certificate) => {
+    return lists
+      .filter(({ issuer }) => equalBytes(issuer, certificate.issuer))
+      .flatMap(({ revoked }) => revoked.filter(({ serial }) => serial === certificate.serial))
+      .map((entry) => ({ ...entry, certificate }));
   });
 }
 

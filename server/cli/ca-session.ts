@@ -36,6 +36,7 @@ import { AdminFailure, askAdmin } from './admin-client.ts';
 import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { hostSecret } from './host-key.ts';
 import { WIDTH } from './layout.ts';
+import { requireCurrentSecret } from './rekey.ts';
 import { read, withConfig } from './server-command.ts';
 
 /** One command's view of a CA's settings. */
@@ -94,6 +95,7 @@ export async function openSession(command: CaCommand): Promise<CaSession> {
   }
   const later = await laterFiles(command);
   const secret = hostSecret(command.config) ?? firstSecret(files.issuer.key);
+  if (later !== undefined) await requireCurrentSecret(command.config, secret);
   return { ...command, later, secret, whole: succession(files, later ?? [], { secret }) };
 }
 

@@ -2,6 +2,8 @@
 // Invariant: it succeeds only if the members are those that were shown, and all have confirmed.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { clusterSecretFile } from '../../io/config/secret-file.ts';
+import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import { printable } from '../../io/printable.ts';
 import type { SecretStatus } from '../node/secret-rotation.ts';
 import { AdminFailure, type AskedServer, askAdmin, requireAllowed } from './admin-client.ts';
@@ -40,6 +42,23 @@ export async function rekeyCluster(values: OptionValues, context: Context): Prom
     context.tell(NEXT);
   });
   return isDeclined ? EXIT.failure : code;
+}
+
+/** A key that is sealed under an earlier secret could be opened with a stolen node's files. */
+export async function requireCurrentSecret(
+  server: AskedServer,
+  secret: ClusterSecret,
+): Promise<void> {
+  const status = await statusOf(server).catch((error: unknown) => {
+    // A server without this route cannot have rotated its secret.
+    if (error instanceof AdminFailure && error.status === 404) return undefined;
+    throw error;
+  });
+  if (status === undefined || status.fingerprint === secret.fingerprint) return;
+  throw new AdminFailure(
+    'this host does not have the current cluster secret; copy cluster-secret.pem from a node to ' +
+      clusterSecretFile(server),
+  );
 }
 
 async function confirmed(server: AskedServer, started: SecretStatus): Promise<SecretStatus> {

@@ -24,7 +24,7 @@ import { copyOf } from '../ca/replaced-key.ts';
 import { implausible } from '../host/build-date.ts';
 import { MAX_NAME_PART } from '../x509/name.ts';
 import { caAddresses, heirAddresses } from './ca-addresses.ts';
-import { localCopy, sharedCopy } from './first-keys.ts';
+import { localCopy, sharedCopy } from './ca-copies.ts';
 import { hostOf } from './own-certificate.ts';
 import type { Authorities } from './policy.ts';
 import { databaseName } from './store.ts';

@@ -24,7 +24,8 @@ export interface Watched {
   readonly metrics: Metrics;
 }
 
-const CHECK_MS = 5_000;
+/** Short, because a revoked intermediate issues until the next check. */
+const CHECK_MS = 1_000;
 const MONTHS_MS = 180 * DAY_MS;
 
 /** Starts watching. Returns a function that stops it. */

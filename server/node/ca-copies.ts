@@ -2,6 +2,7 @@
 // Invariant: while a CA's files hold its first key, the copy of that key stays on this node.
 
 import type { CaFile } from '../../core/ca/files.ts';
+import { toPem } from '../../io/files/pem.ts';
 import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import type { Log } from '../../io/log.ts';
 import type { KeyCopy } from '../ca/maker.ts';
@@ -32,26 +33,25 @@ export function localCopies(
   return new Map(copies.map(([id, copy]) => [LOCAL + id, JSON.stringify(copy)]));
 }
 
-/** Sends the other nodes both keys of each CA whose files were replaced. It is idempotent. */
-export async function shareReplacements(
+/**
+ * Replicates both keys of a CA whose files were replaced. Also replicates a revoked certificate, so
+ * that its key stays revoked if `cert_file` is overwritten. It is idempotent.
+ */
+export async function shareCopies(
   authorities: Authorities,
   { command }: Pick<OperatorSide, 'command'>,
   log: Log,
 ): Promise<void> {
-  for (const { id, replacement } of authorities.values()) {
-    if (replacement === undefined) continue;
-    const { first, next } = replacement;
-    const share = async (ca: string, { pem, key }: KeyCopy): Promise<void> => {
-      const result = await command({ kind: 'add-ca-file', ca, pem, ...(key && { key }) });
-      if (result?.ok) return;
-      log.warn('ca', 'cannot share the new intermediate with the other nodes', {
-        id,
-        reason: result?.error,
-      });
-    };
-    await share(sharedName(id), first);
-    if (next === undefined) continue;
-    await share(id, next);
+  const share = async (ca: string, { pem, key }: KeyCopy): Promise<void> => {
+    const result = await command({ kind: 'add-ca-file', ca, pem, ...(key && { key }) });
+    if (result?.ok) return;
+    log.warn('ca', 'cannot replicate an intermediate certificate', { ca, reason: result?.error });
+  };
+  for (const { id, replacement, revocation } of authorities.values()) {
+    if (revocation) await share(id, { pem: toPem('CERTIFICATE', revocation.certificate.der) });
+    if (replacement) await share(sharedName(id), replacement.first);
+    if (!replacement?.next) continue;
+    await share(id, replacement.next);
     const message =
       'found a new intermediate, which takes over in two minutes; the previous one keeps ' +
       'serving its CRL and OCSP';
