@@ -19,7 +19,7 @@ export interface Launch {
   readonly readyUrl: string;
 }
 
-const READY_TIMEOUT_MS = 30_000;
+const READY_TIMEOUT_MS = 60_000;
 const STOP_TIMEOUT_MS = 5_000;
 const LOG_TAIL_CHARACTERS = 2_000;
 

@@ -18,7 +18,10 @@ function rekey(rig: Rig, ...nodes: readonly string[]): JsonBody {
 
 function progress(rig: Rig): string {
   const members: JsonBody[] = run(rig, { kind: 'rekey-progress', fingerprint })['members'];
-  return members.map(({ node, share }) => `${node} ${share}`).join(', ');
+  return members
+    .map(({ node, share }) => `${node} ${share}`)
+    .sort()
+    .join(', ');
 }
 
 test('the shares must be for exactly the current members', () => {

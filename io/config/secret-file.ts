@@ -8,9 +8,9 @@ import type { Config } from './setting/config.ts';
 
 export const SECRET_FILE_NAME = 'cluster-secret.pem';
 
-/** The configured path; or else the file next to any CA's key, and next to the default CA's if new. */
+/** The first that exists: the configured path, then the file next to each CA's key. Else the first. */
 export function clusterSecretFile({ server, ca }: Pick<Config, 'server' | 'ca'>): string {
-  if (server.clusterSecretFile !== undefined) return server.clusterSecretFile;
   const files = defaultFirst(ca).map(({ keyFile }) => join(dirname(keyFile), SECRET_FILE_NAME));
+  if (server.clusterSecretFile !== undefined) files.unshift(server.clusterSecretFile);
   return files.find((file) => existsSync(file)) ?? files[0]!;
 }

@@ -125,7 +125,7 @@ export class Beyond extends Error {
   }
 }
 
-const USE_CLI = 'run akamu on this host as a user who can read the CA key';
+const USE_CLI = 'run akamu on this host as a user who can read cluster-secret.pem';
 export const NEEDS_CREDENTIALS = refusal(
   'credentials_required',
   'this request always requires authentication',

@@ -54,6 +54,18 @@ export function requireUnrevoked({ files, heirs }: Keys, spki: Uint8Array): void
   }
 }
 
+/** That serial number, and those of all `known` certificates for its key, which a thief could use. */
+export function serialsToRevoke(
+  serial: string,
+  reason: number,
+  known: readonly Certificate[],
+): readonly string[] {
+  const named = known.find((each) => each.serial === serial);
+  if (named === undefined || reason === REVOCATION_REASONS.superseded) return [serial];
+  const sameKey = known.filter(({ spki }) => equalBytes(spki, named.spki));
+  return [...new Set(sameKey.map((each) => each.serial))];
+}
+
 function entriesFor(
   certificates: readonly Certificate[],
   lists: readonly RevocationList[],

@@ -118,7 +118,7 @@ export function callAdmin(
   });
 }
 
-/** Authenticates with an operator's token, or by proving access to this host's CA key. */
+/** Authenticates with an operator's token, or by proving access to this host's cluster secret. */
 async function credentials(
   server: AskedServer,
   said: { readonly method: string; readonly target: string; readonly body: string },

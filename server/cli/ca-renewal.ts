@@ -13,6 +13,7 @@ import { loadIfPresent } from '../ca/files.ts';
 import type { CaFiles } from '../ca/maker.ts';
 import { newRoot, requireSwitched, switchRoot } from '../ca/new-root.ts';
 import { beginCeremony, type Ceremony, renew, signList } from '../ca/renewal.ts';
+import { serialsToRevoke } from '../ca/revoked-key.ts';
 import { CRL_LABEL } from '../ca/root-list.ts';
 import { generationsOf, latestOf } from '../ca/succession.ts';
 import { fingerprint } from '../node/authorities.ts';
@@ -80,11 +81,13 @@ export function renewRootList(values: OptionValues, context: Context): Promise<E
     if (isSelfIssued(ceremony.files.issuer.certificate)) {
       throw new CaError('this CA is its own root, so it has no root CRL; use akamu revoke');
     }
-    const issuers = serialsUnder(session, ceremony);
+    const known = certificatesUnder(session, ceremony);
+    const issuers = [...new Set(known.map((each) => each.serial))];
     const serial = serialIn(values, issuers);
     const reason = reasonOf(textOption(values, 'reason') ?? 'cACompromise');
     if (typeof reason === 'string') throw new CaError(reason);
-    const revoked = serial === undefined ? [] : [{ serial, atMs: door.nowMs, reason }];
+    const listed = serial === undefined ? [] : serialsToRevoke(serial, reason, known);
+    const revoked = listed.map((each) => ({ serial: each, atMs: door.nowMs, reason }));
     await publish(session, [{ pem: toPem(CRL_LABEL, signList(ceremony, door.nowMs, revoked)) }]);
     const before = ceremony.files.rootList?.revoked ?? [];
     const serials = [...new Set([...before, ...revoked].map((entry) => entry.serial))];
@@ -188,11 +191,13 @@ function updateRootFile({ ca, context }: CaSession, root: Certificate): void {
 }
 
 /** The serial numbers of all known certificates that this root has issued for the CA. */
-function serialsUnder({ ca, later = [] }: CaSession, { root }: Ceremony): readonly string[] {
+function certificatesUnder(
+  { ca, later = [] }: CaSession,
+  { root }: Ceremony,
+): readonly Certificate[] {
   const first = loadIfPresent(caPaths(ca))!.issuer.certificate;
   const all = [first, ...later.flatMap(({ pem }) => certificatesIn(pem))];
-  const issued = all.filter((each) => !isSelfIssued(each) && isSignedBy(each, root.certificate));
-  return [...new Set(issued.map(({ serial }) => serial))];
+  return all.filter((each) => !isSelfIssued(each) && isSignedBy(each, root.certificate));
 }
 
 /** The value of --revoke, completed if it is the start of one of `known`. */

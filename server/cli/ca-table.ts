@@ -142,7 +142,7 @@ export const ROLLOVER_COMMANDS: readonly Command[] = [
       {
         name: 'revoke',
         value: 'SERIAL',
-        doc: 'Revoke the intermediate certificate with this serial number (hex).',
+        doc: 'Revoke the intermediate with this serial number (hex), and its key.',
       },
       {
         name: 'reason',

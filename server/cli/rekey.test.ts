@@ -76,13 +76,15 @@ test('after the runbook, the files of a stolen node admit no node and open nothi
   cpSync(join(a.caDirectory, 'root-key.pem'), rootKey[1]!);
   rmSync(join(a.caDirectory, 'root-key.pem'));
   const [b, stolen] = [await create('b', a), await create('stolen', a)];
-  await Promise.all([b.start([a]), stolen.start([a, b])]);
+  await b.start([a]);
+  await stolen.start([a, b]);
   await akamu(a, 'operator', 'create', 'jane', '--role', 'administrator');
   await akamu(a, 'eab', 'create', '--kid', 'before');
   const oldIssuer = await issuerAt(b);
   assert.match(oldIssuer, 'CN=');
   const { node: id } = await akamu(stolen, 'node', 'identity');
   const { serial } = (await akamu(a, 'ca', 'show')).chain[0];
+  await akamu(a, 'ca', 'renew', ...rootKey);
   await stolen.stop();
   const oldSecret = secretOf(stolen);
 
@@ -110,12 +112,16 @@ test('after the runbook, the files of a stolen node admit no node and open nothi
 
   // Replace the intermediate, and revoke the old one. The new key takes over at once.
   await akamu(a, ...renewal);
-  await akamu(a, 'ca', 'root-list', '--revoke', serial, '--reason', 'cACompromise', ...rootKey);
-  await eventually(b, async () => (await akamu(b, 'ca', 'show')).chain[0].serial !== serial);
+  const { revoked } = await akamu(a, 'ca', 'root-list', '--revoke', serial, ...rootKey);
+  assert.is(revoked.length, 2, 'the renewed certificate for the same key too');
+  await eventually(
+    b,
+    async () => !revoked.includes((await akamu(b, 'ca', 'show')).chain[0].serial),
+  );
   const newIssuer = await issuerAt(b);
   assert.ok(newIssuer.includes('CN=') && newIssuer !== oldIssuer, newIssuer);
   const rootCrl = await (await fetch(`${b.origin}/ca/root.crl`)).arrayBuffer();
-  assert.is(parseCrl(new Uint8Array(rootCrl)).revoked[0]?.serial, serial);
+  assert.is(parseCrl(new Uint8Array(rootCrl)).revoked.length, 2);
   assert.is((await fetch(`${b.origin}/ca/default/crl`)).status, 200);
 
   // Replace the EAB keys.
@@ -131,7 +137,8 @@ test('after the runbook, the files of a stolen node admit no node and open nothi
   // A new node needs only the current files, and the others restart with theirs.
   const rebuilt = await create('rebuilt', a);
   await b.stop();
-  await Promise.all([b.start([a]), rebuilt.start([a])]);
+  await b.start([a]);
+  await rebuilt.start([a]);
   await eventually(rebuilt, async () => (await issuerAt(rebuilt)) === newIssuer);
   const status = await attempt(a, 'cluster', 'status', '--json');
   assert.is(JSON.parse(status.out).members.length, 2, 'b and the new node');

@@ -48,7 +48,7 @@ const LINK = 'login link';
 const LOCAL: Caller = { name: 'local operator', role: 'administrator' };
 const HOW =
   "send an operator token (Authorization: Bearer TOKEN), or run akamu on the node's host, " +
-  "in the server's directory, as a user who can read the CA key";
+  "in the server's directory, as a user who can read cluster-secret.pem";
 const UNAUTHENTICATED = refused('unauthenticated', 'authentication required', HOW);
 const UNKNOWN_CERTIFICATE = refused(
   'unauthenticated',

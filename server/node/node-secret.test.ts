@@ -132,7 +132,9 @@ test('replaced files keep the secret and the first key, also on a node that is a
   assert.is(files?.length, 2, 'a restart shares nothing new');
   const added = new Host('added');
   added.copy(host, 'key', 'cert', 'cluster-secret');
+  added.server = `cluster_secret_file = "${added.path('writable.pem')}"`;
   await added.run((node) => publish(node, files!));
+  added.remove('ca/cluster-secret.pem');
   assert.equal(await added.run(keyIdsOf), after);
 });
 

@@ -100,6 +100,8 @@ export async function openSecret(
   log: Log,
 ): Promise<NodeSecret> {
   const file = clusterSecretFile(config);
+  // A new node may start from a read-only copy next to its key.
+  const target = config.server.clusterSecretFile ?? file;
   const saved = readSecretFile(file);
   const fingerprint = (await store.meta()).get(FINGERPRINT);
   const cas = defaultFirst(config.ca).map(({ id }) => authorities.get(id)!);
@@ -107,7 +109,7 @@ export async function openSecret(
   if (saved !== undefined) {
     const isOfThisCa = saved.caKeyIds.some((id) => caKeyIds.includes(id));
     const fits = fingerprint === undefined ? isOfThisCa : saved.secret.includes(fingerprint);
-    if (fits) return new NodeSecret(file, { secret: saved.secret, caKeyIds });
+    if (fits) return new NodeSecret(target, { secret: saved.secret, caKeyIds });
     if (isOfThisCa || saved.secret.generation > 0) throw mismatch(config, file, fingerprint);
   }
   // If the file could never be written, a former default CA may still supply the secret.
@@ -116,7 +118,7 @@ export async function openSecret(
   });
   if (source === undefined) throw mismatch(config, file, fingerprint);
   if (saved !== undefined) setAside(file, saved.secret, log);
-  return new NodeSecret(file, { secret: firstSecret(source.issuer.key), caKeyIds });
+  return new NodeSecret(target, { secret: firstSecret(source.issuer.key), caKeyIds });
 }
 
 /** Keeps the file of a CA that has since been deleted or overwritten, under another name. */
