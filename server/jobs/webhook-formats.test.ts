@@ -65,6 +65,7 @@ test('Alertmanager gets one alert for each finding, which expires unless it is r
       finding: 'disk/a',
     },
     annotations: { summary: 'Title', description: 'a\nb' },
+    startsAt: '1970-01-01T00:00:00.000Z',
     endsAt: '1970-01-01T00:10:00.000Z',
     generatorURL: 'https://ca.test',
   };

@@ -85,6 +85,8 @@ function alertmanager({ server, findings }: Message, nowMs: number): readonly Js
       summary: printable(title),
       description: lines.map((line) => printable(line)).join('\n'),
     },
+    // Without a start, Alertmanager uses the end. It keeps the earliest start of a repeated alert.
+    startsAt: new Date(nowMs).toISOString(),
     endsAt: new Date(nowMs + ALERT_LIFETIME_MS).toISOString(),
     generatorURL: server,
   }));
