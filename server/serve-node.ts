@@ -174,6 +174,7 @@ export class ServerNode {
   }
 
   async close(): Promise<void> {
+    this.#outbound.close();
     await this.audit.close();
     // Hand over once more: operators and the audit log may have written since the last time.
     await this.engine.leave();

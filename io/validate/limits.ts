@@ -11,7 +11,7 @@ export interface ValidationLimits {
   readonly attemptMs: number;
   /** The timeout for connecting to one address before trying the next. */
   readonly connectMs: number;
-  /** The initial DNS timeout; c-ares increases it on retries. */
+  /** The initial DNS timeout, which increases on retries. */
   readonly dnsTimeoutMs: number;
   readonly dnsTries: number;
   /** How long a DNS server that timed out is asked last. */

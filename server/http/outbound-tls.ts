@@ -25,14 +25,15 @@ export interface OutboundOptions {
   readonly log: Log;
 }
 
-/** After a failure to issue a certificate, connections do not try again for this long. */
-const RETRY_MS = 60_000;
+/** How often the client certificate is checked, and the pause after a failure to renew it. */
+const CHECK_MS = 60_000;
 
 export class OutboundTls {
   readonly #options: OutboundOptions;
   readonly #source: IdentitySource;
   /** Built on first use, because parsing a trust store takes tens of milliseconds. */
   readonly #contexts = new Map<TlsIdentity | undefined, SecureContext>();
+  readonly #timer: NodeJS.Timeout;
   #identity: TlsIdentity | undefined;
   #revoked: TlsIdentity | undefined;
   #retryAtMs = 0;
@@ -49,6 +50,8 @@ export class OutboundTls {
       const tls = { ...config.tls, certFile: undefined, keyFile: undefined };
       this.#source = identitySource({ ...config, tls }, issuing, issued);
     }
+    // A connection can outlast its certificate, which would then be reported as not renewed.
+    this.#timer = setInterval(() => this.#identity && this.#currentIdentity(), CHECK_MS).unref();
   }
 
   to(destination: Destination): ClientTls {
@@ -60,6 +63,10 @@ export class OutboundTls {
   reload(): void {
     this.#contexts.clear();
     this.#retryAtMs = 0;
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
   }
 
   #context(identity: TlsIdentity | undefined): SecureContext {
@@ -88,7 +95,7 @@ export class OutboundTls {
         this.#identity = next;
       }
     } catch (error) {
-      this.#retryAtMs = nowMs + RETRY_MS;
+      this.#retryAtMs = nowMs + CHECK_MS;
       const reason = accountOf(error);
       this.#options.log.error('tls', 'cannot renew the client certificate', { reason });
     }

@@ -43,6 +43,8 @@ const CERTIFICATES_EVERY_MS = 60 * MINUTE_MS;
 /** The same for a channel that needs repeats, and so has to learn of renewals too. */
 const OVERDUE_EVERY_MS = 5 * MINUTE_MS;
 const MAX_PAUSE_MS = 60 * MINUTE_MS;
+/** A receiver that is back must be sent a problem again before it considers it resolved. */
+const MAX_REPEAT_PAUSE_MS = 4 * MINUTE_MS;
 
 interface BackOff {
   readonly failures: number;
@@ -136,13 +138,19 @@ class NotificationService {
     const findings: Finding[] = alerts.filter(({ id }) =>
       answer.value.due.some((due) => due.id === id),
     );
-    if (isForAll && nowMs >= this.#overdue.atMs + OVERDUE_EVERY_MS) {
-      const finding = await endingCertificates(this.#options.reader, 0, nowMs);
-      this.#overdue = { atMs: nowMs, finding };
-    }
-    if (isForAll && this.#overdue.finding !== undefined) findings.push(this.#overdue.finding);
+    const overdue = isForAll ? await this.#overdueCertificates(nowMs) : undefined;
+    if (overdue !== undefined) findings.push(overdue);
     if (findings.length === 0) return;
     await this.#send(channel, messageOf(this.#options.config().baseUrl, findings), nowMs);
+  }
+
+  async #overdueCertificates(nowMs: number): Promise<Finding | undefined> {
+    const { reader } = this.#options;
+    if (nowMs >= this.#overdue.atMs + OVERDUE_EVERY_MS) {
+      this.#overdue = { atMs: nowMs, finding: await endingCertificates(reader, 0, nowMs) };
+    }
+    // A short-lived certificate could expire before the next full search.
+    return this.#overdue.finding ?? endingCertificates(reader, 0, nowMs, OVERDUE_EVERY_MS);
   }
 
   /** Sends the problems that this channel has not been sent yet. */
@@ -209,7 +217,8 @@ class NotificationService {
       return true;
     } catch (error) {
       const failures = (this.#backOff.get(channel.name)?.failures ?? 0) + 1;
-      const pauseMs = Math.min(MAX_PAUSE_MS, MINUTE_MS * 2 ** (failures - 1));
+      const maxMs = channel.needsRepeats ? MAX_REPEAT_PAUSE_MS : MAX_PAUSE_MS;
+      const pauseMs = Math.min(maxMs, MINUTE_MS * 2 ** (failures - 1));
       this.#backOff.set(channel.name, { failures, untilMs: nowMs + pauseMs });
       const reason = errorMessage(error);
       const again_in_secs = pauseMs / 1000;

@@ -14,7 +14,7 @@ const ALERT_LIFETIME_MS = 10 * 60_000;
 /** Alert names, by the first part of a finding's ID. */
 const ALERT_NAMES: ReadonlyMap<string, string> = new Map([
   ['certificates', 'AkamuCertificatesNotRenewed'],
-  ['ca', 'AkamuCaCertificateExpiring'],
+  ['ca', 'AkamuCaNeedsRenewal'],
   ['member', 'AkamuMemberUnreachable'],
   ['log', 'AkamuIssuanceLogStopped'],
   ['disk', 'AkamuDatabaseDiskLow'],

@@ -1,4 +1,4 @@
-// Peers behind TLS: a node trusts what its process trusts (NODE_EXTRA_CA_CERTS), and nobody else.
+// Peers behind TLS: NODE_EXTRA_CA_CERTS adds to the CAs that the client trusts.
 
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
