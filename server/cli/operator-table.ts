@@ -76,8 +76,8 @@ export const OPERATOR_COMMANDS: readonly Command[] = [
     words: ['operator', 'token'],
     summary: "Replace an operator's token or client certificate.",
     details: [
-      'The old token stops working and the operator is logged out. The new token is printed ' +
-        'to standard output once.',
+      'By default, the old token stops working and the operator is logged out. The new token ' +
+        'is printed to standard output once.',
     ],
     argument: NAME,
     options: [
