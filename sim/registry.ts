@@ -5,6 +5,7 @@ import { clients } from './actor/client.ts';
 import { planClients } from './actor/client-plan.ts';
 import { planGrants } from './actor/grants.ts';
 import { planJobs } from './actor/jobs.ts';
+import { planManual } from './actor/manual.ts';
 import { operators, planOperators, planRotations } from './actor/operator.ts';
 import { planLogins, planStaff } from './actor/operator-accounts.ts';
 import { planRecalls } from './actor/recalls.ts';
@@ -37,6 +38,7 @@ export const PLANNERS: readonly Planner[] = [
   planJobs,
   planDestruction,
   planGrants,
+  planManual,
 ];
 export const ACTORS: readonly ActorFactory[] = [clients, operators];
 

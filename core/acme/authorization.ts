@@ -53,7 +53,7 @@ export function newAuthorization(call: Call): Outcome {
   const payload = signed!.payload;
   if (payload === undefined) throw problem('malformed', 'new-authz requires a payload');
   const holder = signed!.account!;
-  const ca = caOfChoice(policy, chosenProfile(call, undefined));
+  const ca = caOfChoice(policy, chosenProfile(call, call.signed!.account!, undefined));
   const reading = readCertifiable(policy, ca, holder, payload['identifier']);
   // §7.4.1: 403 for an identifier that the CA will not issue for.
   if (!reading.ok) {

@@ -4,7 +4,8 @@
 // Invariant: a CA certifies a name only if CAA allowed it within the last LIMITS.caaFreshMs.
 
 import type { Transaction } from '../contract/akamu.ts';
-import { identifierKey, isWildcard } from '../contract/identifier.ts';
+import { type Identifier, identifierKey, isWildcard } from '../contract/identifier.ts';
+import type { IssueRequest } from '../contract/issuance.ts';
 import { LIMITS } from '../contract/limits.ts';
 import { caById, type Policy } from '../contract/policy.ts';
 import { ATTEMPTED_TYPES, type AttemptedType, type CaaQuestion } from '../contract/validation.ts';
@@ -27,19 +28,35 @@ export function caaQuestions(tx: Transaction, policy: Policy, order: Draft): Caa
     const proof = proofs[index];
     // A CAA check of a parent domain does not cover its subdomains.
     const isOwn = proof !== undefined && nameKey(proof) === identifierKey(identifier);
-    const isAsked = identifier.type === 'dns' || identifier.type === 'email';
-    if (!isAsked || (isOwn && isFresh(proof, ca, tx.now.wallMs))) return [];
-    const wildcard = isWildcard(identifier);
-    const value = wildcard ? identifier.value.slice(2) : identifier.value;
+    if (isOwn && isFresh(proof, ca, tx.now.wallMs)) return [];
     const type = methodOf(proof) ?? knownMethod(kept[index]);
-    return {
-      identifier: { type: identifier.type, value },
-      wildcard,
-      ...(type !== undefined && { type }),
-      accountUrl: accountUrl(policy, account),
-      caaIdentities,
-    };
+    return questionFor(identifier, accountUrl(policy, account), caaIdentities, type);
   });
+}
+
+/** The CAA checks for a request that has no authorizations. */
+export function unprovenCaaQuestions(
+  policy: Policy,
+  { ca, identifiers }: IssueRequest,
+  account: string,
+): CaaQuestion[] {
+  const caaIdentities = caById(policy, ca)?.caaIdentities ?? [];
+  if (caaIdentities.length === 0) return [];
+  const url = accountUrl(policy, account);
+  return identifiers.flatMap((identifier) => questionFor(identifier, url, caaIdentities));
+}
+
+/** Empty for a type of name that CAA does not cover. */
+function questionFor(
+  name: Identifier,
+  accountUrl: string,
+  caaIdentities: readonly string[],
+  type?: AttemptedType,
+): CaaQuestion[] {
+  if (name.type !== 'dns' && name.type !== 'email') return [];
+  const wildcard = isWildcard(name);
+  const identifier = { type: name.type, value: wildcard ? name.value.slice(2) : name.value };
+  return [{ identifier, wildcard, ...(type && { type }), accountUrl, caaIdentities }];
 }
 
 /**

@@ -3,6 +3,8 @@
 
 import type { Transaction } from '../contract/akamu.ts';
 import type { Actor } from '../contract/event.ts';
+import type { Identifier } from '../contract/identifier.ts';
+import type { IssuedCertificate } from '../contract/issuance.ts';
 import { type CaPolicy, issuingCa, type Policy } from '../contract/policy.ts';
 import { first } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
@@ -11,7 +13,13 @@ import type { Json } from '../lib/json.ts';
 import { pemBlock } from '../lib/pem.ts';
 import { audit } from '../object/audit-trail.ts';
 import { certificatePath } from '../object/creator.ts';
-import { certificateSpec, issuedCertificate, SERVER, storedStatus } from '../object/records.ts';
+import {
+  type CertificateSpec,
+  certificateSpec,
+  issuedCertificate,
+  SERVER,
+  storedStatus,
+} from '../object/records.ts';
 import { isRevocationReason, REVOCATION_REASONS, reasonName } from '../object/revocation-reason.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { derMember, optionalMember, stringMember } from '../web/member.ts';
@@ -88,6 +96,19 @@ export function revoke(tx: Transaction, certificate: Draft, reason: number, who:
   const why = reasonName(reason)!;
   audit(tx, { kind: 'certificate-revoked', serial: certificate.id, reason, ...who, why });
   return true;
+}
+
+/** Stores a certificate that has no order record. Returns its names, for the audit log. */
+export function storeWithoutOrder(
+  tx: Transaction,
+  about: Pick<CertificateSpec, 'ca' | 'order' | 'account' | 'operator' | 'profile'>,
+  names: readonly Identifier[],
+  { serial, ...issued }: IssuedCertificate,
+): string {
+  const identifiers = names.map(({ type, value }) => ({ type, value }));
+  const made = { ...about, identifiers, ...issued };
+  tx.put('certificate', serial, { made: first(tx.timestamp(), made), status: 'valid' });
+  return names.map(({ value }) => value).join(',');
 }
 
 function download({ tx, policy, signed, ids }: Call, form: Form): Outcome {

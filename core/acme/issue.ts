@@ -1,5 +1,6 @@
-// Takes an order to the signer: loads what the gate (gate.ts) needs, asks it, and emits the `issue`
-// effect. Invariant: no other file emits that effect (bench/repo/gate.test.ts).
+// Takes an order or a manual request to the signer: loads what the gate (gate.ts) needs, asks it, and
+// emits the `issue` effect.
+// Invariant: no other file emits that effect (bench/repo/gate.test.ts).
 
 import type { Transaction } from '../contract/akamu.ts';
 import { isDevice } from '../contract/device.ts';
@@ -13,11 +14,12 @@ import {
   caOf,
   eabKeyOf,
   eabRecordOf,
+  MANUAL,
   orderSpec,
   registerMember,
 } from '../object/records.ts';
 import { type Problem, problem } from '../web/problem.ts';
-import { caaQuestions } from './caa.ts';
+import { caaQuestions, unprovenCaaQuestions } from './caa.ts';
 import { compromiseOf, compromiseRefusal } from './compromise.ts';
 import { type Denial, gate, type SubjectKey } from './gate.ts';
 
@@ -65,6 +67,38 @@ export function denialOf(
     { for: 'order', policy, ca, identifiers, account, profile, terms, grantedBy, key },
     tx.now.wallMs,
   );
+}
+
+/** A certificate that an operator requests (manual.ts). */
+export interface ManualRequest {
+  readonly request: IssueRequest;
+  readonly profile: string | undefined;
+  readonly key: Omit<SubjectKey, 'isCompromised'>;
+}
+
+/** Stands in for the account of a manual request. It is never stored. */
+export const MANUAL_ACCOUNT: Draft = { kind: 'account', id: MANUAL, fields: {} };
+
+/** Like `requestCertificate`. No name was validated, so CAA is checked for all of them. */
+export function requestManualCertificate(
+  tx: Transaction,
+  manual: ManualRequest,
+): Denial | undefined {
+  const denial = manualDenial(tx, manual);
+  if (denial !== undefined) return denial;
+  const { request } = manual;
+  tx.emit({ kind: 'issue', request, caa: unprovenCaaQuestions(tx.policy, request, MANUAL) });
+  return undefined;
+}
+
+/** Asks the gate about a manual request, under the current policy and records. */
+export function manualDenial(tx: Transaction, manual: ManualRequest): Denial | undefined {
+  const { policy, now } = tx;
+  const { request, profile } = manual;
+  const { ca, identifiers, terms } = request;
+  const account = { record: MANUAL_ACCOUNT, status: 'valid' } as const;
+  const key = { ...manual.key, isCompromised: !!compromiseRefusal(tx, manual.key.spkiHash) };
+  return gate({ for: 'order', policy, ca, identifiers, account, profile, terms, key }, now.wallMs);
 }
 
 /** Loads the records that the gate reads for these orders in two batches, instead of one by one. */

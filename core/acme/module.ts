@@ -29,6 +29,7 @@ import { concludeIssuance, requestProven, resumeIssuance } from './finalize.ts';
 import { loadForGate } from './issue.ts';
 import { needsAbsentLog, noteEntry, takeProvenOrders } from './logged-order.ts';
 import { takeMailReply } from './mail-reply.ts';
+import { issueManually, previewManually, takeManualAnswer } from './manual.ts';
 import { handleRequest, turnAway } from './routes.ts';
 import { crlsOf, ratesOf, reusableOf } from './state.ts';
 
@@ -38,6 +39,8 @@ export const acme = {
     deactivate: { run: deactivateAccount, isAcknowledged: true },
     'create-eab': { run: createEabKey, isAcknowledged: true },
     'revoke-eab': { run: revokeEabKey, isAcknowledged: true },
+    'issue-manually': { run: issueManually, isAcknowledged: true },
+    'preview-manually': { run: previewManually },
     'mail-reply': { run: takeMailReply },
   },
   jobs: {
@@ -71,7 +74,9 @@ export const acme = {
   inputs: {
     request: handleRequest,
     validated: concludeValidation,
-    issued: concludeIssuance,
+    issued: (tx, input) => {
+      if (!takeManualAnswer(tx, input.order, input.result)) concludeIssuance(tx, input);
+    },
     'crl-built': (tx, { ca, number, der, unnoted = [] }) => {
       noteCompromises(tx, unnoted);
       concludeList(tx, ca, number, der);

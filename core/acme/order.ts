@@ -44,7 +44,7 @@ export function newOrder(call: Call): Outcome {
   const payload = signed!.payload;
   if (payload === undefined) throw problem('malformed', 'new-order requires a payload');
   const account = signed!.account!.id;
-  const choice = chosenProfile(call, optionalString(payload, 'profile'));
+  const choice = chosenProfile(call, signed!.account!, optionalString(payload, 'profile'));
   const ca = caOfChoice(policy, choice);
   const ancestors: Ancestors = new Map();
   const identifiers = readIdentifiers(call, ca, payload['identifiers'], ancestors);
@@ -250,7 +250,7 @@ function authorize(call: Call, name: Identifier, ancestors: Ancestors): string {
 }
 
 /** A certificate cannot be for both servers and email. */
-function requireOneKind(identifiers: readonly Identifier[]): void {
+export function requireOneKind(identifiers: readonly Identifier[]): void {
   const addresses = identifiers.filter(({ type }) => type === 'email');
   if (addresses.length === 0 || addresses.length === identifiers.length) return;
   const detail =

@@ -39,9 +39,12 @@ export function offersDefault(policy: Policy, { ca, profile }: Scope): boolean {
  * The profile of a new order: the imposed one, the requested one (§4) or the directory's. Throws if
  * they contradict each other, or if the profile is unknown or the account may not use it.
  */
-export function chosenProfile(call: Call, requested: string | undefined): Choice | undefined {
+export function chosenProfile(
+  call: Pick<Call, 'tx' | 'policy' | 'scope'>,
+  account: Draft,
+  requested: string | undefined,
+): Choice | undefined {
   const { tx, policy, scope = {} } = call;
-  const account = call.signed!.account!;
   const imposed = imposedProfile(policy, account, eabRecordOf(tx, account));
   const name = imposed ?? requested;
   if (name === undefined && offersDefault(policy, scope)) return undefined;

@@ -2,10 +2,10 @@
 // stored like any other so that operators can find and revoke them, and CRLs can list them.
 // Invariant: no account can order, renew, download or revoke one of these.
 
+import { storeWithoutOrder } from '../acme/certificate.ts';
 import type { Transaction } from '../contract/akamu.ts';
 import type { Identifier } from '../contract/identifier.ts';
 import type { IssuedCertificate } from '../contract/issuance.ts';
-import { first } from '../crdt/lattice.ts';
 import { audit } from '../object/audit-trail.ts';
 import { SERVER } from '../object/records.ts';
 import { done } from '../runtime/result.ts';
@@ -21,11 +21,8 @@ export function recordOwnCertificate(
   tx: Transaction,
   { ca, order, identifiers, certificate }: OwnCertificateCommand,
 ) {
-  const { serial, ...issued } = certificate;
-  const names = identifiers.map(({ type, value }) => ({ type, value }));
-  const made = { ca, order, account: SERVER, identifiers: names, ...issued };
-  tx.put('certificate', serial, { made: first(tx.timestamp(), made), status: 'valid' });
-  const label = identifiers.map(({ value }) => value).join(',');
-  audit(tx, { kind: 'certificate-issued', serial, order, account: SERVER, names: label });
+  const { serial } = certificate;
+  const names = storeWithoutOrder(tx, { ca, order, account: SERVER }, identifiers, certificate);
+  audit(tx, { kind: 'certificate-issued', serial, order, account: SERVER, names });
   return done({ serial });
 }

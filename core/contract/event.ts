@@ -35,8 +35,13 @@ interface Fields {
   'mail-reply-rejected': MailReply & MaybeBy & { detail: string };
   'auto-renewal-canceled': { order: string; account: string };
   'certificate-issued': { serial: string; order: string; account: string; names: string };
-  'issuance-denied': { order: string; detail: string };
-  'issuance-failed': { order: string; detail: string };
+  'certificate-issued-manually': {
+    serial: string;
+    names: string;
+    profile: string | undefined;
+  } & By;
+  'issuance-denied': { order: string; detail: string; by?: string };
+  'issuance-failed': { order: string; detail: string; by?: string };
   'certificate-revoked': { serial: string; reason: number; why: string } & Actor;
   'recall-started': Recall;
   'recall-ended': Recall;
@@ -87,6 +92,8 @@ const EVENTS = {
       'acme: EAB key configured'],
     'eab-disabled': ['info', 'acme', 'EAB key disabled: it was removed from the config file',
       'acme: EAB key disabled'],
+    'certificate-issued-manually': ['info', 'ca', 'certificate issued manually',
+      'ca: certificate issued manually'],
     'certificate-revoked': ['info', 'ca', 'certificate revoked', 'ca: certificate revoked'],
     'recall-started': ['info', 'ca', 'certificates recalled', 'ca: certificates recalled'],
     'recall-ended': ['info', 'ca', 'recall ended', 'ca: certificates recalled no more'],

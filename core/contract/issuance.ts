@@ -8,7 +8,7 @@ export interface IssueRequest {
   /** The id of the issuing `[[ca]]`. */
   readonly ca: string;
   readonly order: string;
-  /** Canonical and sorted; equal to the names of the CSR. */
+  /** Canonical and sorted; equal to the names of the CSR, unless the request is manual. */
   readonly identifiers: readonly Identifier[];
   /** DER of the CSR, unpadded base64url, as the client sent it. */
   readonly csr: string;
@@ -19,6 +19,8 @@ export interface IssueRequest {
   readonly terms?: CertificateTerms;
   /** For a Merkle Tree Certificate, once its entry is in the log. */
   readonly proof?: LogProof;
+  /** An operator chose the names, so only the key of the CSR counts. */
+  readonly isManual?: true;
 }
 
 /** An inclusion proof for a log entry, with the log's signature. Bytes are in base64. */

@@ -14,7 +14,7 @@ export function mayAct(role: Role, least: Role): boolean {
 }
 
 /**
- * Whether an operator restricted to `cas` may view and revoke certificates issued by `ca`. The id
+ * Whether an operator restricted to `cas` may view, issue and revoke certificates of `ca`. The id
  * of a re-keyed CA is the original id, a dot and a tag.
  */
 export function isWithin(cas: readonly string[] | undefined, ca: string): boolean {

@@ -164,6 +164,8 @@ export const CERTIFICATE = kind('certificate', {
         /** The STAR order that it belongs to. */
         renewalOf: optional(id),
         account: id,
+        /** The name of the operator who issued it manually. */
+        operator: optional(text),
         profile: optional(text),
         identifiers: list(identifier),
         notBeforeMs: time,

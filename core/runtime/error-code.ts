@@ -62,6 +62,10 @@ export const ADMIN_ERRORS = {
     status: 422,
     meaning: 'The config file has errors and was not reloaded. `mistakes` lists them.',
   },
+  issuance_denied: {
+    status: 422,
+    meaning: 'The name policy, the profile, CAA or the key does not allow this certificate.',
+  },
   locked_out: {
     status: 429,
     meaning: 'Too many wrong tokens were sent for this operator. The correct token still works.',

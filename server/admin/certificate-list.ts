@@ -44,7 +44,7 @@ export const LIST_OPTIONS: {
     optional: true,
     choices: CERTIFICATE_SOURCES,
     example: 'acme',
-    doc: 'Ordered by ACME clients (acme), issued by Akamu to itself (server), or both (all, the default).',
+    doc: 'Ordered by ACME clients (acme), issued by operators (manual), either (users), issued by Akamu to itself (server), or any (all, the default).',
   },
   format: {
     type: 'text',

@@ -11,6 +11,7 @@ import { freeStablePorts } from '../../bench/rig/ports.ts';
 import { ServerProcess } from '../../bench/rig/server-process.ts';
 import type { ValidationRequest } from '../../core/contract/validation.ts';
 import type { Validator } from '../../io/validate/validator.ts';
+import { newKey } from '../ca/key-bundle.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { type Member, until } from '../testing/member.ts';
 import { withMembers } from '../testing/members.ts';
@@ -95,6 +96,16 @@ test('responses about certificates, accounts, orders and the logs match their sc
     await api.ok('GET', '/admin/certs?total=true');
     await api.ok('GET', '/admin/certs?format=csv');
     await poll(api, `/admin/audit/chains/${node.node}`, ({ pages }) => pages.at(-1).told);
+
+    const { csrPem: csr } = await newKey('ec:P-256');
+    const names = ['nas.example.com'];
+    await api.ok('POST', '/admin/certs/preview', { csr, names });
+    const signed = await api.ok('POST', '/admin/certs/sign', { csr, names });
+    await api.ok('GET', `/admin/certs/${signed['serial']}`);
+    await api.fails('issuance_denied', 'POST', '/admin/certs/sign', { csr, names, days: 999 });
+    for (const format of ['pem', 'pkcs12']) {
+      await api.ok('POST', '/admin/certs/create', { names, keyType: 'ec:P-256', format });
+    }
 
     await api.ok('POST', '/admin/eab', { kid: 'single' });
     await api.ok('POST', '/admin/eab', { shared: true });

@@ -27,7 +27,7 @@ export interface Caller {
   /** An operator's name, or `local operator` for the CLI on this host. */
   readonly name: string;
   readonly role: Role;
-  /** If set, the caller may only view and revoke certificates from these CAs. */
+  /** If set, the caller may only view, issue and revoke certificates from these CAs. */
   readonly cas?: readonly string[];
   /** The operator ID. */
   readonly id?: string;

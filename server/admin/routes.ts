@@ -10,6 +10,7 @@ import { CERTIFICATE_ROUTES } from './certificates.ts';
 import { CLUSTER_ROUTES } from './cluster.ts';
 import { LOG_ROUTES } from './log.ts';
 import { MAIL_ROUTES } from './mail.ts';
+import { MANUAL_ROUTES } from './manual.ts';
 import { descriptionRoutes } from './openapi.ts';
 import { OPERATOR_ROUTES } from './operators.ts';
 import { ORDER_ROUTES } from './orders.ts';
@@ -23,6 +24,7 @@ export const ROUTES: readonly Route[] = [
   ...OPERATOR_ROUTES,
   ...SERVER_ROUTES,
   ...CERTIFICATE_ROUTES,
+  ...MANUAL_ROUTES,
   ...RECALL_ROUTES,
   ...ACCOUNT_ROUTES,
   ...ORDER_ROUTES,

@@ -15,6 +15,7 @@ import {
 } from '../x509/certificate.ts';
 import { type Csr, readFullCsr } from '../x509/csr.ts';
 import type { Issuer } from '../x509/issuer.ts';
+import { readManualCsr } from '../x509/manual-csr.ts';
 import { SignerUnavailable } from '../x509/signer.ts';
 import { type LeafPolicy, leafKeyUsages, termsForMail, validityMsOf } from './leaf-policy.ts';
 import { lintLeaf } from './lint.ts';
@@ -89,7 +90,9 @@ export function planCertificate(
   const { terms } = request;
   const csrDer = fromBase64Url(request.csr);
   if (csrDer === undefined) return refused('badCSR', 'the CSR is not unpadded base64url');
-  const reading = readFullCsr(csrDer, request.identifiers.filter(isDevice));
+  const reading = request.isManual
+    ? readManualCsr(csrDer)
+    : readFullCsr(csrDer, request.identifiers.filter(isDevice));
   if (!reading.ok) return refused('badCSR', reading.reason);
   const csr = reading.value;
   const isForMail = request.identifiers.some(({ type }) => type === 'email');
@@ -139,11 +142,11 @@ export function serialText(serial: Uint8Array): string {
 
 function csrMistake(
   { ownKeys }: LeafAuthority,
-  { identifiers }: IssueRequest,
+  { identifiers, isManual }: IssueRequest,
   { names, spkiHash }: Csr,
 ): string | undefined {
   if (ownKeys.has(spkiHash)) return "the CSR must not use one of the CA's keys; generate a new key";
-  return csrNamesMistake(identifiers, names);
+  return isManual ? undefined : csrNamesMistake(identifiers, names);
 }
 
 function uselessKey({ terms }: LeafPolicy, { publicKey, keyType }: Csr): string | undefined {

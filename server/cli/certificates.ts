@@ -202,7 +202,7 @@ function rowOf({ serial, notAfterMs, state, renewed, names }: CertificateItem): 
 
 function textOf(certificate: CertificateDetails): string {
   const { serial, names, state, notBeforeMs, notAfterMs, account, order, ca, key } = certificate;
-  const { revokedMs, reason, renewed, profile = null, pem } = certificate;
+  const { revokedMs, reason, renewed, profile = null, operator = null, pem } = certificate;
   const since = revokedMs === null ? '' : ` since ${momentOf(revokedMs)}, ${reason}`;
   const head = facts([
     ['serial', serial],
@@ -211,7 +211,8 @@ function textOf(certificate: CertificateDetails): string {
     ['valid', `${momentOf(notBeforeMs)} to ${momentOf(notAfterMs)} UTC`],
     ['renewed', renewed ? 'yes (by the same account)' : 'no'],
     ['account', account],
-    ['order', order],
+    ['operator', operator],
+    ['order', operator === null ? order : null],
     ['ca', ca],
     ['profile', profile],
     ['key', key],

@@ -156,7 +156,7 @@ class Reader {
   #takeArgument(command: Command, argument: string): void {
     if (this.#values.has('help')) return;
     const wanted = command.argument;
-    const isSecond = wanted !== undefined && this.#values.has(wanted.name);
+    const isSecond = wanted !== undefined && !wanted.isList && this.#values.has(wanted.name);
     if (wanted === undefined || isSecond) {
       const called = quote(this.words.join(' '));
       const what = isSecond ? 'a second argument' : 'the argument';
@@ -165,7 +165,13 @@ class Reader {
       throw new Misuse(`${called} does not take ${what} ${quote(argument)}`, close);
     }
     if (argument === '') throw new Misuse(`${wanted.name} is empty: ${wanted.doc}`);
-    this.#values.set(wanted.name, argument);
+    this.#add(wanted.name, argument);
+  }
+
+  /** The values of a list are joined with commas. */
+  #add(name: string, value: string): void {
+    const before = this.#values.get(name);
+    this.#values.set(name, before === undefined ? value : `${before},${value}`);
   }
 
   /** Returns how many following arguments were consumed as the value. */
@@ -174,8 +180,7 @@ class Reader {
     const option = this.#options().find((each) => isSpelled(each, spelled));
     if (option === undefined) throw this.#unknown(spelled);
     const { name, value: wanted } = option;
-    const earlier = this.#values.get(name);
-    if (earlier !== undefined && wanted !== undefined && !option.isList)
+    if (this.#values.has(name) && wanted !== undefined && !option.isList)
       throw new Misuse(`--${name} was given more than once`);
     if (wanted === undefined) {
       if (inline !== undefined) throw new Misuse(`--${name} does not take a value`);
@@ -190,7 +195,7 @@ class Reader {
         `${needs}. If ${quote(value)} is the value, use ${quote(`--${name}=${value}`)}`,
       );
     }
-    this.#values.set(name, earlier === undefined ? value : `${earlier},${value}`);
+    this.#add(name, value);
     return inline === undefined ? 1 : 0;
   }
 

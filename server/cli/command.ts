@@ -15,18 +15,20 @@ export interface Option {
   readonly short?: string;
   /** The value's placeholder in the help; absent for flags. Shells complete FILE as a path. */
   readonly value?: string;
-  /** It can be repeated, which joins the values with commas. */
-  readonly isList?: true;
   /** Values for shell completion. The command does its own validation. */
   readonly choices?: readonly string[];
+  /** It may be repeated. Read it with `listOption`. */
+  readonly isList?: true;
   readonly doc: string;
 }
 
-/** A command's single, required positional argument. */
+/** A command's required positional argument. */
 export interface Argument {
   /** In capitals, as the help shows it. */
   readonly name: string;
   readonly choices?: readonly string[];
+  /** It may be repeated. Read it with `listOption`. */
+  readonly isList?: true;
   readonly doc: string;
 }
 
@@ -89,6 +91,11 @@ export interface Context {
 export function textOption(values: OptionValues, name: string): string | undefined {
   const value = values.get(name);
   return typeof value === 'string' ? value : undefined;
+}
+
+/** All values of a repeatable option or argument. One of them may hold several, with commas. */
+export function listOption(values: OptionValues, name: string): readonly string[] {
+  return (textOption(values, name) ?? '').split(',').flatMap((value) => value.trim() || []);
 }
 
 /** Loads a handler lazily, since its imports take longer than most commands take to run. */

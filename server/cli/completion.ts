@@ -44,7 +44,7 @@ export function placesOf(commands: readonly Command[]): readonly Place[] {
   });
   const whole = commands.map(({ words, options, argument }): Place => {
     const next = (argument?.choices ?? []).map((word) => ({ word, doc: '' }));
-    const takesFile = argument?.name === 'FILE';
+    const takesFile = argument?.name === 'FILE' || argument?.name === 'CSR';
     return { called: words.join(' '), next, takesFile, options: [...options, ...GLOBAL_OPTIONS] };
   });
   return [...groups, ...whole];

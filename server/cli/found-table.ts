@@ -13,6 +13,7 @@ import {
 } from './accounts.ts';
 import { listCertificates, revokeCertificates, showCertificate } from './certificates.ts';
 import type { Command, Option } from './command.ts';
+import { MANUAL_COMMANDS } from './manual-table.ts';
 import { JSON_OPTION, SERVER_OPTIONS } from './options.ts';
 import { endRecall, listRecalls, startRecall } from './recalls.ts';
 import { showConfig, showStatistics } from './statistics.ts';
@@ -86,6 +87,7 @@ export const FOUND_COMMANDS: readonly Command[] = [
     options: [...SERVER_OPTIONS, JSON_OPTION],
     run: showCertificate,
   },
+  ...MANUAL_COMMANDS,
   {
     words: ['cert', 'revoke'],
     summary: 'Revoke all valid certificates that match a filter.',

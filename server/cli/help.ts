@@ -22,7 +22,8 @@ export function helpText(
 /** `akamu node remove ID [OPTIONS]` */
 export function usageOf(words: readonly string[], commands: readonly Command[]): string {
   const command = commandOf(words, commands);
-  const about = command === undefined ? 'COMMAND' : command.argument?.name;
+  const { name, isList } = command?.argument ?? {};
+  const about = command === undefined ? 'COMMAND' : isList ? `${name}...` : name;
   return ['akamu', ...words, ...(about === undefined ? [] : [about]), '[OPTIONS]'].join(' ');
 }
 

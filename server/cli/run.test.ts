@@ -35,6 +35,11 @@ function akamu(
   return runCommand(args, { isJournal: true, serve });
 }
 
+function calledAs({ words, argument }: (typeof COMMANDS)[number]): string {
+  const about = argument ? [argument.name + (argument.isList ? '...' : '')] : [];
+  return ['akamu', ...words, ...about].join(' ');
+}
+
 test('a wrong command line exits with 2, on standard error, and names the help', async () => {
   assert.equal(await akamu(['config', 'chekc']), {
     code: 2,
@@ -227,8 +232,7 @@ test('help shows every command and every option, within 80 columns', async () =>
   for (const command of COMMANDS) {
     assert.match(top.out, `  ${command.words.join(' ')} `);
     const help = await akamu(['help', ...command.words]);
-    const about = command.argument === undefined ? '' : `${command.argument.name} `;
-    assert.match(help.out, `Usage: akamu ${command.words.join(' ')} ${about}[OPTIONS]\n`);
+    assert.match(help.out, `Usage: ${calledAs(command)} [OPTIONS]\n`);
     if (command.argument !== undefined)
       assert.match(help.out.replace(/\s+/g, ' '), command.argument.doc);
     for (const { name } of command.options) assert.match(help.out, `--${name}`);
@@ -239,9 +243,8 @@ test('help shows every command and every option, within 80 columns', async () =>
 
 test('the page on commands has a row for each', () => {
   const page = readFileSync(new URL('../../../docs/commands.md', import.meta.url), 'utf8');
-  for (const { words, argument, summary } of COMMANDS) {
-    const called = ['akamu', ...words, ...(argument ? [argument.name] : [])].join(' ');
-    const row = `| \`${called}\` | ${summary} |\n`;
+  for (const command of COMMANDS) {
+    const row = `| \`${calledAs(command)}\` | ${command.summary} |\n`;
     assert.ok(page.includes(row), `it should say ${row}`);
   }
 });

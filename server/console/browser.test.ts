@@ -1,11 +1,12 @@
 // The pages for operators in a real browser: the first link, a search, a revocation by keyboard, on a
 // wide and a narrow window. Skipped where there is no Chromium.
 
-import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
+import { newKey } from '../ca/key-bundle.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { until as eventually, Member } from '../testing/member.ts';
 import { PAGES } from './pages.ts';
@@ -39,6 +40,74 @@ async function withCluster(start: () => Promise<Chromium>, run: Scene): Promise<
 }
 
 suiteInChromium('pages for operators', (test, start) => {
+  test('a pasted CSR becomes a certificate that is in the audit log and on another node', () =>
+    withCluster(start, async (browser, a, b, directory) => {
+      const find = (selector: string) => `document.querySelector(${JSON.stringify(selector)})`;
+      const click = (selector: string) => browser.run(`${find(selector)}.click()`);
+      const shows = (selector: string, text: string) => {
+        return browser.until(`${find(selector)}?.innerText.includes(${JSON.stringify(text)})`);
+      };
+      const paste = async (selector: string, text: string): Promise<void> => {
+        await browser.run(`${find(selector)}.focus()`);
+        await browser.call('Input.insertText', { text });
+      };
+      const download = async (name: string): Promise<Buffer> => {
+        await browser.until(find(`[download="${name}"]`));
+        await click(`[download="${name}"]`);
+        const file = join(directory, name);
+        const isComplete = () => existsSync(file) && readFileSync(file).length > 0;
+        await eventually(isComplete, () => `${name} was not downloaded`, LIMIT_MS);
+        return readFileSync(file);
+      };
+      await browser.goTo(`${a.url}${UI}/login#first=${a.first.open(Date.now())}`);
+      await browser.until(find('output pre'));
+      const downloads = { behavior: 'allow', downloadPath: directory };
+      await browser.call('Browser.setDownloadBehavior', downloads);
+      await browser.goTo(`${a.url}${UI}/certificates`);
+
+      const { csrPem, keyPem } = await newKey('ec:P-256');
+      await click('[data-open=sign]');
+      await paste('#sign textarea', csrPem.replaceAll('CERTIFICATE', 'NEW CERTIFICATE'));
+      await click('#sign button.strong');
+      await shows('#sign [role=alert]', 'would have no names');
+      await paste('#sign [name^=names]', 'Printer.example.com, 192.0.2.7');
+      await click('#sign [data-preview]');
+      await shows('#sign output', 'printer.example.com, 192.0.2.7');
+      await click('#sign button.strong');
+      const certificate = new X509Certificate(await download('printer.example.com.crt'));
+      assert.is(certificate.subjectAltName, 'DNS:printer.example.com, IP Address:192.0.2.7');
+      assert.ok(certificate.checkPrivateKey(createPrivateKey(keyPem)));
+
+      // The answer has waited for the other node's disk, so nothing needs to be polled.
+      const serial = certificate.serialNumber.toLowerCase();
+      await browser.goTo(`${b.url}${UI}/certificates/${serial}`);
+      await shows('h1', 'printer.example.com');
+      await shows('main', 'manually');
+      await browser.goTo(`${b.url}${UI}/audit?text=${serial}`);
+      await shows('table', 'certificate issued manually');
+      await browser.goTo(`${b.url}${UI}/certificates`);
+      assert.is(await browser.run(`document.querySelectorAll('tbody tr').length`), 1);
+
+      // A DER file instead of pasted text.
+      const file = join(directory, 'request.der');
+      writeFileSync(file, Buffer.from(csrPem.replace(/-----.*/g, ''), 'base64'));
+      await click('[data-open=sign]');
+      const input = await browser.call('Runtime.evaluate', { expression: find('[type=file]') });
+      const { objectId } = input['result'] as { objectId: string };
+      await browser.call('DOM.setFileInputFiles', { objectId, files: [file] });
+      await browser.until(`${find('#sign textarea')}.value !== ''`);
+      await paste('#sign [name^=names]', 'ups.example.com');
+      await click('#sign [data-preview]');
+      await shows('#sign output', 'ec:P-256');
+      await click('#sign [data-close]');
+
+      await click('[data-open=create]');
+      await paste('#create [name^=names]', 'nas.example.com');
+      await click('#create button.strong');
+      const key = createPrivateKey(await download('nas.example.com.key'));
+      assert.ok(new X509Certificate(await download('nas.example.com.crt')).checkPrivateKey(key));
+    }));
+
   test('from the first link to a revocation that all see, and an auditor who may only look', () =>
     withCluster(start, async (browser, a, b, directory) => {
       const client = new AcmeClient();

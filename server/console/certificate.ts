@@ -1,7 +1,7 @@
 // The page of one certificate: what it contains, who ordered it, and the dialog that revokes it.
 // Invariant: names in a certificate stay text, whatever they hold.
 
-import { SERVER } from '../../core/object/records.ts';
+import { MANUAL, SERVER } from '../../core/object/records.ts';
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
 import type { CertificateDetails } from '../records/certificates.ts';
 import type { WithRequester } from '../records/requesters.ts';
@@ -83,7 +83,7 @@ function issuanceOf(certificate: WithRequester<CertificateDetails>, viewer: View
     ['Issued', dateTime(issuedMs)],
     ['Requested by', requesterOf(certificate, viewer)],
     ['EAB key', requester?.binding],
-    ['Order', account === SERVER ? null : orderLink],
+    ['Order', account === SERVER || account === MANUAL ? null : orderLink],
     ['CA', html`<a href="${UI}/cas/${encodeURIComponent(caId)}">${ca}</a>`],
     ['Profile', profile],
     ['Renewed', renewed ? 'Yes, its account has newer certificates for all of its names' : 'No'],

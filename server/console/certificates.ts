@@ -2,6 +2,7 @@
 // Invariant: the rows, the total and the export come from the same search.
 
 import type { CertificateList } from '../admin/certificate-list.ts';
+import type { CaDetails } from '../records/authorities.ts';
 import { MAX_EXPORTED } from '../records/certificate-export.ts';
 import type { CertificateItem } from '../records/certificates.ts';
 import { CERTIFICATE_STATES } from '../records/states.ts';
@@ -26,6 +27,7 @@ import {
   shortSerial,
 } from './format.ts';
 import { heading, type Viewer } from './frame.ts';
+import { manualDialogs } from './manual.ts';
 import { UI } from './paths.ts';
 import { requesterOf } from './requester.ts';
 import { type Column, resultsOf } from './tables.ts';
@@ -43,7 +45,9 @@ const STATES: readonly Choice[] = [
   ...CERTIFICATE_STATES.map((state) => [state, capitalized(state)] as const),
 ];
 const SOURCES: readonly Choice[] = [
+  ['users', 'Clients and operators'],
   ['acme', 'ACME clients'],
+  ['manual', 'Operators'],
   ['server', 'Akamu itself'],
   ['all', 'Anyone'],
 ];
@@ -56,13 +60,17 @@ const ORDERS: readonly Choice[] = [
 export function certificateQuery(query: URLSearchParams): URLSearchParams {
   const asked = new URLSearchParams(query);
   const isExact = ['serial', 'key', 'account'].some((name) => query.get(name));
-  if (!query.get('source')) asked.set('source', isExact ? 'all' : 'acme');
+  if (!query.get('source')) asked.set('source', isExact ? 'all' : 'users');
   asked.delete('format');
   asked.set('total', 'true');
   return asked;
 }
 
-export function certificatesPage(found: CertificateList, viewer: Viewer): Html {
+export function certificatesPage(
+  found: CertificateList,
+  cas: readonly CaDetails[],
+  viewer: Viewer,
+): Html {
   const query = certificateQuery(viewer.query);
   const results = resultsOf(found, viewer, 'certificates', COLUMNS, (item) => {
     const { serial, names, issuedMs, notAfterMs } = item;
@@ -75,7 +83,8 @@ export function certificatesPage(found: CertificateList, viewer: Viewer): Html {
       requesterOf(item, viewer),
     ];
   });
-  return html`${heading('Certificates', { actions: exportLink(query) })}
+  const actions = html`${exportLink(query)} ${manualDialogs(cas, viewer)}`;
+  return html`${heading('Certificates', { actions })}
 ${filters(query)}
 ${totalOf(found)}
 ${results}`;

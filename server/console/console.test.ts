@@ -363,7 +363,7 @@ test("the list leaves out Akamu's own certificates, unless the search could be f
     return certificateQuery(new URLSearchParams(query)).get('source');
   };
   const queries = ['', 'name=a&serial=', 'serial=ab', 'key=k', 'source=server'];
-  assert.equal(queries.map(sourceFor), ['acme', 'acme', 'all', 'all', 'server']);
+  assert.equal(queries.map(sourceFor), ['users', 'users', 'all', 'all', 'server']);
   assert.not.ok(certificateQuery(new URLSearchParams('format=csv')).has('format'));
 });
 

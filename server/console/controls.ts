@@ -73,11 +73,13 @@ export function dialogOf(dialog: {
   readonly title: string;
   readonly text: Html | string;
   readonly call: string;
+  /** A call with the same fields that changes nothing, for a second button. */
+  readonly preview?: string;
   readonly fields?: Html | undefined;
   /** `primary` is the main action of its page. */
   readonly kind: 'destructive' | 'primary' | 'plain';
 }): Html {
-  const { id, button, confirm = button, title, text, call, fields, kind } = dialog;
+  const { id, button, confirm = button, title, text, call, preview, fields, kind } = dialog;
   const look = kind === 'destructive' ? 'grave' : 'strong';
   return html`<button type="button" class="${kind === 'plain' ? '' : look}" data-open="${id}">${button}</button>
 <dialog id="${id}" aria-labelledby="${id}-title">
@@ -87,7 +89,7 @@ export function dialogOf(dialog: {
 ${fields}
 <div role="alert"></div>
 <output></output>
-<div class="acts"><button class="${look}">${confirm}</button> <button type="button" data-close>Cancel</button></div>
+<div class="acts"><button class="${look}">${confirm}</button> ${preview && html`<button data-preview="${preview}">Preview</button> `}<button type="button" data-close>Cancel</button></div>
 </form>
 </dialog>`;
 }

@@ -3,6 +3,7 @@
 // Invariant: a page shows nothing that its viewer could not get from the API.
 
 import type { CaList } from '../admin/authorities.ts';
+import type { CertificateList } from '../admin/certificate-list.ts';
 import type { Statistics } from '../records/statistics.ts';
 import type { Html } from '../welcome/html.ts';
 import { accountPage, accountsPage } from './accounts.ts';
@@ -56,8 +57,14 @@ export const PAGES: readonly Page[] = [
     },
   },
   {
-    ...page('/certificates', 'Certificates', '/admin/certs', certificatesPage),
+    path: '/certificates',
+    title: 'Certificates',
+    asks: ['/admin/certs', '/admin/ca'],
     query: certificateQuery,
+    render: (answers, viewer) => {
+      const [found, cas] = answers as [CertificateList, CaList?];
+      return certificatesPage(found, cas?.items ?? [], viewer);
+    },
   },
   page('/certificates/*', 'Certificate', '/admin/certs/*', certificatePage),
   page('/orders', 'Orders', '/admin/orders', ordersPage),

@@ -1,7 +1,7 @@
 // Who ordered a certificate, in words that an operator recognizes.
 // Invariant: it links to the account only if the viewer may open it.
 
-import { SERVER } from '../../core/object/records.ts';
+import { MANUAL, SERVER } from '../../core/object/records.ts';
 import { contactText, type WithRequester } from '../records/requesters.ts';
 import { type Html, html } from '../welcome/html.ts';
 import { mono } from './format.ts';
@@ -10,10 +10,15 @@ import { UI } from './paths.ts';
 
 /** The account's contact, or else its EAB key, or else its ID. */
 export function requesterOf(
-  { account, requester }: WithRequester<{ readonly account: string }>,
+  {
+    account,
+    operator,
+    requester,
+  }: WithRequester<{ readonly account: string; readonly operator?: string }>,
   viewer: Viewer,
 ): Html {
   if (account === SERVER) return html`<span class="note">Akamu itself</span>`;
+  if (account === MANUAL) return html`${operator} <span class="note">manually</span>`;
   if (!may(viewer, 'GET /admin/accounts/{account}')) return mono(account);
   const { contact = [], binding = null } = requester ?? {};
   const name = contactText(contact) || (binding && `EAB key ${binding}`);

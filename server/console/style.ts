@@ -66,7 +66,7 @@ nav span { margin: 1rem .6rem .2rem; font-size: .75rem; font-weight: 600; color:
 `;
 
 const CONTROLS = `
-button, .button, input, select {
+button, .button, input, select, textarea {
   height: 2.125rem; max-width: 100%; padding: 0 .7rem; border: 1px solid var(--edge); border-radius: .4rem;
   background: var(--card); color: var(--ink); font: inherit;
 }
@@ -79,7 +79,7 @@ button.grave { color: var(--alarm); }
 dialog button.grave { border-color: var(--alarm); background: var(--alarm); color: var(--paper); }
 button.small, td > div > button, td > div > .acts > button { height: 1.5rem; padding: 0 .5rem; border-color: var(--line); font-size: .8rem; }
 button:disabled { opacity: .6; cursor: progress; }
-:is(a, button, input, select, dialog):focus-visible { outline: 2px solid var(--accent); outline-offset: 1px; }
+:is(a, button, input, select, textarea, dialog):focus-visible { outline: 2px solid var(--accent); outline-offset: 1px; }
 .acts { display: flex; flex-wrap: wrap; gap: .5rem; margin: 1rem 0 0; }
 .pager { justify-content: end; }
 .copyable { display: inline-flex; max-width: 100%; align-items: baseline; gap: .6rem; margin-right: .4rem; }
@@ -101,6 +101,13 @@ dialog::backdrop { background: rgb(0 0 0 / .5); }
 dialog h2 { margin-top: 0; font-size: 1.1rem; }
 dialog label, .entry label { display: block; margin: .8rem 0; }
 dialog label input:not([type=checkbox]), dialog label select, .entry label input { display: block; width: 100%; margin: .2rem 0; }
+dialog textarea { display: block; width: 100%; height: auto; margin: .2rem 0; padding: .4rem .7rem; font: .75rem/1.4 ui-monospace, monospace; resize: vertical; }
+dialog input[type=file] { height: auto; padding: 0; border: 0; border-radius: 0; }
+dialog .row { display: flex; flex-wrap: wrap; gap: 0 .8rem; }
+dialog .row label { flex: 1 1 7rem; margin: 0; }
+output dl { display: grid; grid-template-columns: auto 1fr; gap: .2rem 1rem; }
+output dt { color: var(--soft); }
+output dd { margin: 0; }
 output pre { overflow-wrap: anywhere; white-space: pre-wrap; }
 progress { width: 6rem; margin-right: .3rem; accent-color: var(--accent); vertical-align: -.2rem; }
 `;

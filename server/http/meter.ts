@@ -189,6 +189,7 @@ function countEvent(metrics: Metrics, event: EventKind): void {
   };
   switch (event) {
     case 'certificate-issued':
+    case 'certificate-issued-manually':
       metrics.increment('akamu_certificates_issued_total');
       return;
     case 'certificate-revoked':

@@ -5,7 +5,13 @@
 import { revocationReason } from '../../core/acme/compromise.ts';
 import { isWithin } from '../../core/contract/role.ts';
 import type { Record } from '../../core/crdt/record.ts';
-import { certificateSpec, issuedMsOf, registerMember, SERVER } from '../../core/object/records.ts';
+import {
+  certificateSpec,
+  issuedMsOf,
+  MANUAL,
+  registerMember,
+  SERVER,
+} from '../../core/object/records.ts';
 import { REVOCATION_REASONS, reasonName } from '../../core/object/revocation-reason.ts';
 import { MAX_VALUES, TERMS, termOf } from '../../core/object/search-terms.ts';
 import { toPem } from '../../io/files/pem.ts';
@@ -64,6 +70,8 @@ export interface CertificateItem {
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
   readonly account: string;
+  /** Present if an operator issued it manually. */
+  readonly operator?: string;
   readonly ca: string;
   readonly revokedMs: number | null;
   readonly reason: string | null;
@@ -200,6 +208,7 @@ function sourceOf(search: CertificateSearch): readonly Sql[] {
   const { name, account, key, state, source, notRenewed } = search;
   const exact = [
     ...(source === 'server' ? [TERMS.account + SERVER] : []),
+    ...(source === 'manual' ? [TERMS.account + MANUAL] : []),
     ...(account === undefined ? [] : [TERMS.account + account]),
     ...(key === undefined ? [] : [TERMS.key + key]),
     ...(state === 'revoked' ? [TERMS.revoked] : []),
@@ -213,7 +222,7 @@ function sourceOf(search: CertificateSearch): readonly Sql[] {
 }
 
 function conditionsOf(search: CertificateSearch, nowMs: number): readonly Sql[] {
-  const { serial, state, endsAfterMs, endsBeforeMs, notRenewed } = search;
+  const { serial, state, source, endsAfterMs, endsBeforeMs, notRenewed } = search;
   const found: Sql[] = [];
   const add = (sql: string, ...values: Sql['values']): void => void found.push({ sql, values });
   // `g` sorts after every hex digit, so this range is a prefix match.
@@ -223,7 +232,8 @@ function conditionsOf(search: CertificateSearch, nowMs: number): readonly Sql[] 
   if (endsAfterMs !== undefined) add('t.at_ms >= ?', endsAfterMs);
   if (endsBeforeMs !== undefined) add('t.at_ms < ?', endsBeforeMs);
   if (notRenewed) add(`NOT EXISTS (${REVOKED})`);
-  if (search.source === 'acme') add(`NOT EXISTS (${sameWith('?')})`, TERMS.account + SERVER);
+  const excluded = source === 'acme' ? [SERVER, MANUAL] : source === 'users' ? [SERVER] : [];
+  for (const account of excluded) add(`NOT EXISTS (${sameWith('?')})`, TERMS.account + account);
   return found;
 }
 
@@ -253,7 +263,7 @@ async function renewedAmong(
 }
 
 function itemOf(record: Record, nowMs: number, renewed: boolean): CertificateItem {
-  const { notBeforeMs, notAfterMs, account, ca } = certificateSpec(record);
+  const { notBeforeMs, notAfterMs, account, operator, ca } = certificateSpec(record);
   const isRevoked = record.fields['status'] === 'revoked';
   return {
     serial: record.id,
@@ -263,6 +273,7 @@ function itemOf(record: Record, nowMs: number, renewed: boolean): CertificateIte
     notBeforeMs,
     notAfterMs,
     account,
+    ...(operator !== undefined && { operator }),
     ca,
     revokedMs: (registerMember(record, 'revocation', 'atMs') ?? null) as number | null,
     reason: isRevoked ? reasonOf(record) : null,

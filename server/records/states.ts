@@ -10,6 +10,6 @@ export type AccountState = (typeof ACCOUNT_STATES)[number];
 export const ORDER_STATES = ['pending', 'ready', 'processing', 'valid', 'invalid'] as const;
 export type OrderState = (typeof ORDER_STATES)[number];
 
-/** Who asked for a certificate: an ACME client, Akamu for its own listeners, or either. */
-export const CERTIFICATE_SOURCES = ['acme', 'server', 'all'] as const;
+/** Who asked for a certificate: an ACME client, an operator, either one, Akamu itself, or anyone. */
+export const CERTIFICATE_SOURCES = ['acme', 'manual', 'users', 'server', 'all'] as const;
 export type CertificateSource = (typeof CERTIFICATE_SOURCES)[number];

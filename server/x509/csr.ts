@@ -30,7 +30,11 @@ import { commonNamesOf } from './name.ts';
 import { OID } from './oids.ts';
 import { keyTypeOf, type PublicKey, readPublicKey } from './public-key.ts';
 import { attempt, demand, refuse } from './refusal.ts';
-import { readSignatureAlgorithm, verifySignature } from './signature-algorithm.ts';
+import {
+  readSignatureAlgorithm,
+  type SignatureAlgorithm,
+  verifySignature,
+} from './signature-algorithm.ts';
 
 /** The parts of a CSR needed to build a certificate. */
 export interface Csr extends CsrFacts {
@@ -41,7 +45,13 @@ export interface Csr extends CsrFacts {
   readonly keyUsages: readonly number[];
 }
 
-const MAX_CSR_BYTES = 65_536;
+interface SignedCsr {
+  readonly info: DerValue;
+  readonly algorithm: Uint8Array;
+  readonly signature: Uint8Array;
+}
+
+export const MAX_CSR_BYTES = 65_536;
 /** A CSR is parsed on receipt and again moments later for issuance, so cache a few. */
 const MAX_REMEMBERED = 32;
 const remembered = new Map<string, Csr>();
@@ -73,12 +83,41 @@ function remember(key: string, csr: Csr): void {
   remembered.set(key, csr);
 }
 
-function parseCsr(der: Uint8Array, devices: readonly DeviceName[]): Csr {
+/** The three parts of a CSR. Throws Refusal or DerError. */
+export function splitCsr(der: Uint8Array): SignedCsr {
   const outer = readSequence(der, 'it');
   const info = outer.next(TAG.sequence, 'the signed part');
   const algorithm = outer.next(TAG.sequence, 'the signature algorithm').bytes;
   const signature = wholeBitsOf(outer.next(TAG.bitString, 'the signature'), 'the signature');
   outer.end();
+  return { info, algorithm, signature };
+}
+
+/** The CSR's key, if it is allowed in a certificate and has signed the CSR. Throws Refusal. */
+export function provenKey(
+  { info, signature }: SignedCsr,
+  scheme: SignatureAlgorithm,
+  spki: Uint8Array,
+): Pick<Csr, 'spkiHash' | 'thumbprint' | 'keyType' | 'publicKey'> {
+  const publicKey = demand(readPublicKey(spki));
+  if (!verifySignature(scheme, publicKey, info.bytes, signature)) {
+    refuse(
+      "the CSR signature does not verify with the CSR's public key; " +
+        'sign it with the matching private key',
+    );
+  }
+  const { spkiHash } = publicKey;
+  return {
+    spkiHash,
+    thumbprint: thumbprintOf(publicKey),
+    keyType: keyTypeOf(publicKey),
+    publicKey,
+  };
+}
+
+function parseCsr(der: Uint8Array, devices: readonly DeviceName[]): Csr {
+  const signed = splitCsr(der);
+  const { info, algorithm } = signed;
   const { subject, spki, attributes } = parseInfo(info.content);
   const scheme = readSignatureAlgorithm(algorithm, 'the CSR');
   const { names: requested, keyUsages } = readRequested(attributes);
@@ -90,18 +129,8 @@ function parseCsr(der: Uint8Array, devices: readonly DeviceName[]): Csr {
     .map(readCommonName);
   const names = sortIdentifiers([...commonNames, ...requested, ...devices]);
   if (names.length === 0) refuse('the CSR contains no names; add them to its subjectAltName');
-  const publicKey = demand(readPublicKey(spki));
-  if (!verifySignature(scheme, publicKey, info.bytes, signature)) {
-    refuse(
-      "the CSR signature does not verify with the CSR's public key; " +
-        'sign it with the matching private key',
-    );
-  }
   const commonName = commonNames[0]?.value;
-  const { spkiHash } = publicKey;
-  const thumbprint = thumbprintOf(publicKey);
-  const keyType = keyTypeOf(publicKey);
-  return { names, spkiHash, thumbprint, keyType, publicKey, commonName, keyUsages };
+  return { names, ...provenKey(signed, scheme, spki), commonName, keyUsages };
 }
 
 function parseInfo(content: Uint8Array): {
@@ -153,12 +182,16 @@ function readRequested(attributes: readonly DerValue[]): {
   return { names, keyUsages: isRead ? readKeyUsage(usage.value) : [] };
 }
 
-function extensionRequestOf(attribute: DerValue): Uint8Array[] {
+/** The values of an attribute, if it has one of these types. */
+export function extensionRequestOf(
+  attribute: DerValue,
+  types: readonly string[] = [OID.extensionRequest],
+): Uint8Array[] {
   const what = 'an attribute of the CSR';
   const fields = readSequence(attribute.bytes, what);
   const type = objectIdentifierOf(fields.next(TAG.objectIdentifier, 'its type'), what);
   const values = fields.next(TAG.set, 'its values');
   fields.end();
-  if (type !== OID.extensionRequest) return [];
+  if (!types.includes(type)) return [];
   return childrenOf(values, 'extensionRequest').map((value) => value.bytes);
 }

@@ -34,7 +34,7 @@ export interface Extension {
 }
 
 /** The GeneralName choices by tag, for error messages. */
-const GENERAL_NAME_TYPES: ReadonlyMap<number, string> = new Map([
+export const GENERAL_NAME_TYPES: ReadonlyMap<number, string> = new Map([
   [OTHER_NAME, 'otherName'],
   [contextTag(3, 'constructed'), 'x400Address'],
   [contextTag(4, 'constructed'), 'directoryName'],

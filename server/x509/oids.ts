@@ -14,6 +14,7 @@ export const OID = {
   organization: '2.5.4.10',
   organizationalUnit: '2.5.4.11',
   extensionRequest: '1.2.840.113549.1.9.14',
+  microsoftExtensionRequest: '1.3.6.1.4.1.311.2.1.14',
   // Certificate and CRL extensions (RFC 5280 §4.2, §5.2, §5.3).
   subjectKeyIdentifier: '2.5.29.14',
   keyUsage: '2.5.29.15',

@@ -22,7 +22,7 @@ export type SignatureHash = 'sha256' | 'sha384' | 'sha512';
 export interface SignatureAlgorithm {
   readonly family: 'ec' | 'rsa' | 'ed25519' | 'ml-dsa-44' | 'ml-dsa-65' | 'ml-dsa-87';
   /** Undefined where the scheme fixes it. */
-  readonly hash: SignatureHash | undefined;
+  readonly hash: SignatureHash | 'sha1' | undefined;
   /** Bytes of salt when the padding is PSS. */
   readonly pssSaltLength?: number;
 }

@@ -12,6 +12,7 @@ import {
   type ValidationRequest,
   type ValidationResult,
 } from '../../core/contract/validation.ts';
+import { MANUAL } from '../../core/object/records.ts';
 import { MS, SECOND } from '../lib/clock.ts';
 import { stream } from '../lib/prng.ts';
 import type { Internet, World } from '../world/world.ts';
@@ -131,11 +132,16 @@ export class SimulatedInternet implements Internet {
   permit(node: number, order: string, answer: (refusal?: ValidationResult) => void): void {
     const { draws, options, nowUs } = this.#world;
     const which = stream(order);
-    if (this.#isHealed || !draws.chance(options.serverFailPpm, PERMIT, which, nowUs)) {
+    // No validation has checked CAA for these, so the lookup takes time, and the policy can change.
+    const isManual = order.startsWith(`${MANUAL}/`);
+    const isFaulty = !this.#isHealed && draws.chance(options.serverFailPpm, PERMIT, which, nowUs);
+    if (!isFaulty && !isManual) {
       answer();
       return;
     }
-    const [afterUs, refusal] = PERMITS[draws.below(PERMITS.length, HOW, which, nowUs)]!;
+    const [afterUs, refusal] = isFaulty
+      ? PERMITS[draws.below(PERMITS.length, HOW, which, nowUs)]!
+      : [draws.below(TIMEOUT_US / 4, HOW, which, nowUs)];
     this.#underWay++;
     this.#world.mark('a certificate had to wait for name servers', node);
     this.#world.schedule(nowUs + afterUs, () => {

@@ -19,6 +19,7 @@ import type { Actor, ActorFactory, OpenRequest, World } from '../world/world.ts'
 import { plainRequest } from './client-request.ts';
 import { talk } from './command.ts';
 import { isJob, runJob } from './jobs.ts';
+import { manualCommandOf } from './manual.ts';
 import { isStaffMatter, loginOf, type StaffCommand, staffCommandOf } from './operator-accounts.ts';
 import type { CaCommand } from './operator-acts.ts';
 import { commandOf, drawAct, idOf, isAct, isPossible } from './operator-acts.ts';
@@ -111,6 +112,7 @@ class Operators implements Actor {
       else if (command !== undefined) this.#manage(node, command);
       return;
     }
+    if (operation === 'issue-manually') this.#issue(node, Number(what['pick'] ?? 0));
     if (operation === 'misregister') this.#misregister(node, Number(what['of'] ?? 0));
     if (operation === 'identify') this.#login(node, what);
     if (operation === 'status') this.#command(node, { kind: 'status' }, () => {});
@@ -126,6 +128,17 @@ class Operators implements Actor {
     const timer = world.schedule(world.nowUs + world.options.clientTimeoutMs * MS, () => {
       this.#open--;
       call.abandon();
+    });
+  }
+
+  /** Tries only once: a second request would be for another certificate. */
+  #issue(at: number, pick: number): void {
+    const world = this.#world;
+    const { index } = world.cluster[at % world.cluster.length]!;
+    this.#command(index, manualCommandOf(world, pick), (reply) => {
+      const status = reply?.kind === 'response' ? reply.response.status : 0;
+      if (status === 200) world.mark('a certificate was issued manually', index);
+      if (status === 422) world.mark('manual issuance was denied', index);
     });
   }
 

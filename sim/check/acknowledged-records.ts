@@ -62,6 +62,8 @@ export function acknowledgedByResult(
   switch (command.kind) {
     case 'revoke':
       return keysOf('certificate', command.serial);
+    case 'issue-manually':
+      return keysOf('certificate', String(bodyOf(response)['serial']));
     case 'deactivate':
       return keysOf('account', command.account);
     case 'create-eab':

@@ -25,6 +25,8 @@ export const MARKS = {
   'the write slot of the log was left': 'the next writer need not wait for the lease to expire',
   'the write slot of the log was taken over': 'the previous writer may still be appending',
   'too many voters of the log had forgotten their votes': 'the log must stall and not fork',
+  'a certificate was issued manually': 'it has no order, and must still replicate and be revocable',
+  'manual issuance was denied': 'operators pass the same gate as clients',
   'a mail came twice': 'a challenge email that is sent again must still work',
   'an answer came by mail': 'any node can receive the reply to an email challenge',
   'somebody wrote down a wrong key': 'peers must recover from a bad member record',

@@ -32,6 +32,7 @@ import { logConsistency } from './log-consistency.ts';
 import { logContent } from './log-content.ts';
 import { logMajority } from './log-majority.ts';
 import { logVotes } from './log-votes.ts';
+import { manualIssuance } from './manual-issuance.ts';
 import { members } from './members.ts';
 import { merges } from './merges.ts';
 import { monotonicitySeen } from './monotonicity-seen.ts';
@@ -116,4 +117,5 @@ export const CHECKERS: readonly CheckerFactory[] = [
   twoDisks,
   takeovers,
   grants,
+  manualIssuance,
 ];

@@ -31,7 +31,10 @@ function changesIn({ kind, fields }: Record): readonly Change[] {
   switch (kind) {
     case 'certificate':
       return [
-        ['ca: certificate issued', has('made')],
+        [
+          `ca: certificate issued${membersOf(fields['made'])['operator'] ? ' manually' : ''}`,
+          has('made'),
+        ],
         ['ca: certificate revoked', is('revoked')],
         // After a revocation for key compromise by an earlier release, any node adds the field.
         [

@@ -17,6 +17,7 @@ import { JOBS } from './jobs.ts';
 import { KV_MUTANTS } from './kv.ts';
 import { LEASES } from './leases.ts';
 import { LOG } from './log.ts';
+import { MANUAL_MUTANTS } from './manual.ts';
 import { MEMBERS } from './members.ts';
 import type { Mutant } from './mutant.ts';
 import { PROTOCOL } from './protocol.ts';
@@ -50,6 +51,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...RELEASES,
   ...ACKNOWLEDGEMENTS,
   ...LEASES,
+  ...MANUAL_MUTANTS,
 ];
 
 /** Forty seconds of two busy nodes. Each mutant adds only the faults that it needs. */

@@ -65,6 +65,13 @@ export const OPTIONS = {
     max: 36_000,
     about: 'Runs of the recall and notification jobs, per cluster.',
   },
+  manualPerHour: {
+    default: 0,
+    min: 0,
+    max: 36_000,
+    swarm: [0, 0, 0, 120],
+    about: 'Rate of manual issuance by operators, who also revoke some certificates.',
+  },
   bindings: {
     min: 0,
     max: 1,

@@ -19,6 +19,7 @@ const UNSUPPORTED = {
     'logSecs',
     'archive',
     'jobsPerHour',
+    'manualPerHour',
     'rekeySecs',
     'clockCheck',
   ],

@@ -130,6 +130,7 @@ export const OPERATIONS: {
     'schedule-recall': { pick: PICK },
     'advance-recalls': { pick: PICK },
     'due-notices': { pick: PICK },
+    'issue-manually': { pick: PICK },
   },
 };
 

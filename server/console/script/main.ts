@@ -8,14 +8,33 @@ const BACKGROUND: HeadersInit = { Accept: 'text/html', 'Akamu-Background': '1' }
 /** After this long, the page says that its data is stale. */
 const TIMEOUT_MS = 30_000;
 const COPIED_MS = 1_500;
+/** Far more than any CSR. The server reports what is wrong with the beginning of a larger file. */
+const MAX_FILE_BYTES = 40_000;
 /** Response members that the server reveals only once. */
-const SECRETS = ['token', 'secret'];
+const SECRETS = ['token', 'secret', 'password'];
 const SHOWN: { readonly [name: string]: string } = {
   name: 'Operator',
   kid: 'Key ID',
   token: 'Token (shown only once)',
   secret: 'HMAC key (shown only once)',
+  password: 'Password (shown only once)',
 };
+/** Response members that are offered as files: the link's text, and the end of the file name. */
+const FILES = [
+  ['pkcs12', 'PKCS#12 file', '.p12'],
+  ['keyPem', 'Private key', '.key'],
+  ['pem', 'Certificate', '.crt'],
+  ['chainPem', 'Certificate with chain', '-chain.crt'],
+  ['rootPem', 'Root', '-root.crt'],
+] as const;
+/** Response members that describe a certificate. */
+const FACTS = [
+  ['names', 'Names'],
+  ['ignored', 'Left out'],
+  ['notAfterMs', 'Expires'],
+  ['keyType', 'Key type'],
+  ['serial', 'Serial'],
+] as const;
 
 type Json = { readonly [member: string]: unknown };
 
@@ -34,7 +53,14 @@ document.addEventListener('submit', (event) => {
   const { call } = form.dataset;
   if (call === undefined) return;
   event.preventDefault();
-  void perform(form, call, fieldsOf(form));
+  void perform(form, event.submitter?.dataset['preview'] ?? call, fieldsOf(form));
+});
+
+document.addEventListener('input', ({ target }) => {
+  if (!(target instanceof Element)) return;
+  // A preview is out of date once a field changes.
+  target.closest('form')?.querySelector('output')?.replaceChildren();
+  if (target instanceof HTMLInputElement && target.dataset['into']) void load(target);
 });
 
 for (const region of document.querySelectorAll<HTMLElement>('[data-live]')) keepAlive(region);
@@ -54,8 +80,9 @@ async function perform(source: HTMLElement, call: string, body: Json): Promise<v
     const headers = { 'Content-Type': 'application/json' };
     const response = await fetch(path, { method, headers, body: JSON.stringify(body) });
     const answer = (await response.json().catch(() => ({}))) as Json;
-    if (response.ok) succeed(source, answer);
-    else say(source, refusalIn(response.status, answer));
+    if (!response.ok) say(source, refusalIn(response.status, answer));
+    else if (call === source.dataset['call']) succeed(source, answer);
+    else source.querySelector('output')?.replaceChildren(factsIn(answer));
   } catch {
     say(source, 'The server is unreachable. Try again.');
   } finally {
@@ -65,7 +92,8 @@ async function perform(source: HTMLElement, call: string, body: Json): Promise<v
 
 function succeed(source: HTMLElement, answer: Json): void {
   const secrets = SECRETS.filter((name) => typeof answer[name] === 'string');
-  if (secrets.length === 0) {
+  const links = linksIn(answer);
+  if (secrets.length + links.length === 0) {
     leave(source);
     return;
   }
@@ -81,8 +109,12 @@ function succeed(source: HTMLElement, answer: Json): void {
   copy.dataset['copy'] = String(answer[secrets[0]!]);
   const buttons = element('div', '');
   buttons.className = 'acts';
-  buttons.append(done, copy);
+  buttons.append(done, ...(secrets.length > 0 ? [copy] : []));
+  const files = element('div', '');
+  files.className = 'acts';
+  files.append(...links);
   output?.replaceChildren(
+    ...(links.length > 0 ? [factsIn(answer), element('p', 'Download:'), files] : []),
     ...names.flatMap((name) => {
       const value = element('pre', String(answer[name]));
       value.tabIndex = 0;
@@ -90,7 +122,45 @@ function succeed(source: HTMLElement, answer: Json): void {
     }),
     buttons,
   );
-  done.focus();
+  (links[0] ?? done).focus();
+}
+
+function factsIn(answer: Json): HTMLElement {
+  const list = element('dl', '');
+  for (const [name, title] of FACTS) {
+    const value = answer[name] ?? [];
+    const text =
+      typeof value === 'number'
+        ? new Date(value).toISOString().slice(0, 10)
+        : [value].flat().join(', ');
+    if (text !== '') list.append(element('dt', title), element('dd', text));
+  }
+  return list;
+}
+
+/** The files are in the links, because the server cannot send a private key a second time. */
+function linksIn(answer: Json): readonly HTMLElement[] {
+  const [name] = [answer['names']].flat();
+  return FILES.flatMap(([member, title, ending]) => {
+    const content = answer[member];
+    if (typeof content !== 'string') return [];
+    const link = element('a', title);
+    link.className = 'button';
+    link.download = String(name).replace(/[^\w.@-]/g, '_') + ending;
+    link.href = `data:application/octet-stream;base64,${member === 'pkcs12' ? content : btoa(content)}`;
+    return [link];
+  });
+}
+
+/** Copies the chosen file into the field that `data-into` names. A binary file becomes base64. */
+async function load({ files, form, dataset }: HTMLInputElement): Promise<void> {
+  const [file] = files ?? [];
+  const field = form?.elements.namedItem(dataset['into']!);
+  if (file === undefined || !(field instanceof HTMLTextAreaElement)) return;
+  const text = String.fromCharCode(
+    ...new Uint8Array(await file.slice(0, MAX_FILE_BYTES).arrayBuffer()),
+  );
+  field.value = /^[\t\r\n -~]*$/.test(text) ? text : btoa(text);
 }
 
 async function copyFrom(button: HTMLElement, text: string): Promise<void> {
