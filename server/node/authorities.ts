@@ -57,6 +57,7 @@ export async function openAuthorities(
     const lineage = keyIds && { database: databaseName(config.database), keyIds };
     const history = historyOf(ca, files, secret, localCopy(ca.id, facts));
     const authority = openOne(config, ca, history, lineage, log);
+    if (history.first === undefined) warnOfOtherKey(authority, lineage, log);
     secret ??= firstSecret(authority.issuer.key);
     warnOfLimits(
       authority,
@@ -220,6 +221,16 @@ function warnOfLimits(
     'set [tls] cert_file and key_file to a certificate from another CA, ' +
     'or change the host in base_url';
   log.warn('ca', "clients will reject this server's certificate", { id, reason, fix });
+}
+
+/** Earlier releases kept no copy of the key, so files that change during the upgrade lose it. */
+function warnOfOtherKey({ id, keyIds }: OpenedCa, lineage: Lineage | undefined, log: Log): void {
+  const [own] = keyIds;
+  if (lineage === undefined || lineage.keyIds.size === 0 || lineage.keyIds.has(own!)) return;
+  const message =
+    'the CA has a new key: earlier EAB keys stop working, as do CRL and OCSP for earlier certificates';
+  const fix = 'restore the previous files and the database, start once, then replace the files';
+  log.warn('ca', message, { id, fix });
 }
 
 /** GnuTLS accepts a revoked certificate if it also has the CRL of another CA with that name. */

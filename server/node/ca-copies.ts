@@ -2,12 +2,12 @@
 // Invariant: while a CA's files hold its first key, the copy of that key stays on this node.
 
 import type { CaFile } from '../../core/ca/files.ts';
+import type { Driver } from '../../io/driver/driver.ts';
 import { toPem } from '../../io/files/pem.ts';
 import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import type { Log } from '../../io/log.ts';
 import type { KeyCopy } from '../ca/maker.ts';
 import { copyOf } from '../ca/replaced-key.ts';
-import type { OperatorSide } from './engine.ts';
 import type { Authorities } from './policy.ts';
 
 /** The metadata entry `ca-key/ID` holds this node's copy, as JSON. */
@@ -39,7 +39,7 @@ export function localCopies(
  */
 export async function shareCopies(
   authorities: Authorities,
-  { command }: Pick<OperatorSide, 'command'>,
+  { command }: Pick<Driver, 'command'>,
   log: Log,
 ): Promise<void> {
   const share = async (ca: string, { pem, key }: KeyCopy): Promise<void> => {

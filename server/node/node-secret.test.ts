@@ -138,6 +138,19 @@ test('replaced files keep the secret and the first key, also on a node that is a
   assert.equal(await added.run(keyIdsOf), after);
 });
 
+test('files that are replaced during an upgrade get a warning', async () => {
+  const host = new Host('upgraded');
+  const settings = await host.run(async (node) => {
+    const meta = new Map(['ca-key/default', 'cluster-secret'].map((name) => [name, null]));
+    await node.store.commit({ records: [], forget: [], meta });
+    return settingsOf(node);
+  });
+  host.remove('ca/key.pem', 'ca/cert.pem', 'ca/cluster-secret.pem');
+  openCa(settings, door());
+  await host.refuses(/encrypted with a different cluster secret/);
+  assert.match(host.lines.join(), 'WARN ca: the CA has a new key');
+});
+
 test('without the secret, replaced files are refused with the way out', async () => {
   const host = new Host('lost');
   await replaceFiles(host);

@@ -58,7 +58,7 @@ export class NodeSecret {
    * Throws if the file cannot be written.
    */
   save(next?: ClusterSecret): void {
-    const own = next ?? this.#current;
+    const own = this.#current.merge(next ?? this.#current);
     const saved = readSecretFile(this.file);
     // Nodes on one host may share the file, and another may have written a later rotation.
     const secret = saved === undefined ? own : own.merge(saved.secret);
