@@ -122,6 +122,7 @@ function publicRoutes(node: ServerNode): Routes {
     authorities,
     validityMs: (id) => (caById(node.policy, id) ?? node.policy.cas[0]).crlNextUpdateMs,
     rootKeyFile: (id) => config.ca.find((ca) => ca.id === id)?.rootKeyFile,
+    keyAccess: (id) => config.ca.find((ca) => ca.id === id),
     answer: engine.answer,
     nowMs: Date.now,
   });

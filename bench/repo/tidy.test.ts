@@ -29,7 +29,8 @@ const MAY_IMPORT: { readonly [F in Folder]: readonly Folder[] } = {
 const ROOMS: { readonly [top: string]: string } = {
   core: 'host . kv ca revocation notifications audit acme operators issuance-log cluster object web contract runtime gossip lease crdt lib',
   io: 'driver store channel identity config validate config/setting files crypto .',
-  server: '. cli setup console welcome http admin jobs records node peer issuance-log ca x509 host',
+  server:
+    '. cli setup console welcome http admin jobs records node peer issuance-log ca signer x509 host',
   sim: 'cli hunt play viewer mutants report scenario . kv trace invariant check actor world release plan exhaustive lib',
   bench: 'repo tests deploy benchmark interop drill chaos crash database load rig',
 };

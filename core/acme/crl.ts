@@ -7,6 +7,8 @@
 // partition, can use the same counter. The numbers still differ, and each CRL lists the revocations
 // its creator knew of. After they sync, the next CRL on any node has a higher number than both, and
 // all their entries.
+//
+// While the signer is unavailable, the last signed CRL is served until its nextUpdate.
 // Invariant: a CRL number is durable before the CRL is served, and never decreases.
 
 import type { Transaction } from '../contract/akamu.ts';
@@ -22,6 +24,7 @@ import { problem } from '../web/problem.ts';
 import { askedCa } from './ca-certificates.ts';
 import type { CrlCache } from './crl-cache.ts';
 import type { Call } from './request.ts';
+import { hasOutage, isBackingOff, noteSignerFailed, noteSignerWorks } from './signer-outage.ts';
 import { crlsOf } from './state.ts';
 
 /** By CA, the number of the CRL that a request waits for. */
@@ -84,6 +87,14 @@ function freshCrl(
   const awaited = waiting.get(ca.id);
   const isGood = isFresh || (awaited !== undefined && list !== undefined && list.number >= awaited);
   if (isGood && list.der !== undefined) return { number: list.number, der: list.der };
+  if (tx.memory.waited ? hasOutage(tx.node, ca.id) : isBackingOff(tx.node, ca.id)) {
+    const last = lists.lastSigned(ca.id);
+    if (last?.der === undefined || last.nextUpdateMs <= wallMs) {
+      throw problem('serverInternal', 'the CRL cannot be signed right now', { status: 503 });
+    }
+    tx.mark('the last CRL was served without a signer');
+    return { number: last.number, der: last.der };
+  }
   if (tx.memory.waited) {
     throw problem('serverInternal', 'the CRL is not ready yet', { status: 503 });
   }
@@ -96,7 +107,18 @@ function freshCrl(
 
 /** Caches a signed CRL and wakes the requests that wait for it. */
 export function concludeList(tx: Transaction, ca: string, number: number, der: Uint8Array): void {
+  noteSignerWorks(tx.node, ca);
   crlsOf(tx.node).finish(ca, number, der);
+  tx.notify({ kind: 'crl', id: ca });
+}
+
+/** Wakes the requests that wait for a CRL that could not be signed. */
+export function abandonList(
+  tx: Transaction,
+  { ca, number }: { readonly ca: string; readonly number: number },
+): void {
+  noteSignerFailed(tx.node, ca);
+  crlsOf(tx.node).abandon(ca, number);
   tx.notify({ kind: 'crl', id: ca });
 }
 
@@ -117,6 +139,7 @@ function order(tx: Transaction, ca: CaPolicy, lists: CrlCache): void {
     number,
     thisUpdateMs,
     renewAtMs: nowMs + Math.floor(lifetimeMs / 2),
+    nextUpdateMs: nowMs + lifetimeMs,
   });
   tx.emit({
     kind: 'build-crl',

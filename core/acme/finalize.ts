@@ -40,6 +40,7 @@ import { awaitEntry, needsAbsentLog, type ProvenOrder } from './logged-order.ts'
 import { orderAnswer, ownOrder } from './order.ts';
 import { requireLasting } from './persistent-record.ts';
 import type { Call } from './request.ts';
+import { noteSignerWorks } from './signer-outage.ts';
 
 /** POST order/{id}/finalize. */
 export function finalizeOrder({ tx, policy, signed, ids }: Call): Outcome {
@@ -127,6 +128,7 @@ export function concludeIssuance(
   }
   const { serial, ...issued } = result.certificate;
   const ordered = orderSpec(order);
+  noteSignerWorks(tx.node, caOf(ordered));
   const { account, identifiers, replaced, profile, autoRenewal } = ordered;
   const renewalOf = autoRenewal === undefined ? ordered.renewalOf : id;
   const names = identifiers.map(({ type, value }) => ({ type, value }));

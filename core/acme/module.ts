@@ -17,13 +17,13 @@ import {
   ORDER,
   RESERVED,
 } from '../object/kinds.ts';
-import { authorizationSpec, certificateSpec, orderSpec } from '../object/records.ts';
+import { authorizationSpec, caOf, certificateSpec, orderSpec } from '../object/records.ts';
 import { forPage } from '../runtime/jobs.ts';
 import type { Commit, Page } from '../runtime/module.ts';
 import { concludeValidation, validateAgain } from './challenge.ts';
 import { createEabKey, deactivateAccount, revokeEabKey } from './commands.ts';
 import { noteCompromises } from './compromise.ts';
-import { concludeList } from './crl.ts';
+import { abandonList, concludeList } from './crl.ts';
 import { disableIfRemoved, publishKeys } from './external-account.ts';
 import { concludeIssuance, requestProven, resumeIssuance } from './finalize.ts';
 import { loadForGate } from './issue.ts';
@@ -31,7 +31,15 @@ import { needsAbsentLog, noteEntry, takeProvenOrders } from './logged-order.ts';
 import { takeMailReply } from './mail-reply.ts';
 import { issueManually, previewManually, takeManualAnswer } from './manual.ts';
 import { handleRequest, turnAway } from './routes.ts';
+import { isBackingOff, postpone, retryJob } from './signer-outage.ts';
 import { crlsOf, ratesOf, reusableOf } from './state.ts';
+
+/** An operator who issues by hand is waiting, and can try again or ask another node. */
+const NO_SIGNER = {
+  ok: false,
+  problem: 'serverInternal',
+  detail: "this node cannot reach the CA's key; try again, or use another node",
+} as const;
 
 export const acme = {
   kinds: [ACCOUNT, ORDER, CERTIFICATE, AUTHORIZATION, KEY, COMPROMISED_KEY, EAB, CRL, ...RESERVED],
@@ -52,6 +60,7 @@ export const acme = {
     // Not at the start: after a restore, only peers know which keys this node used to list.
     'publish-eab-keys': { on: ['ready', 'configure'], run: publishKeys },
     'disable-eab-keys': { run: disableRemovedKeys },
+    'retry-unsigned': retryJob(resumeIssuance),
   },
   work: [
     {
@@ -67,7 +76,8 @@ export const acme = {
         loadForGate(tx, page);
         for (const row of page) noteEntry(tx.node, tx.stored(row) ?? { ...row, fields: {} });
       },
-      canTakeOver: (tx, order) => !needsAbsentLog(tx, tx.policy, order),
+      canTakeOver: (tx, order) =>
+        !needsAbsentLog(tx, tx.policy, order) && !isBackingOff(tx.node, caOf(orderSpec(order))),
       run: resumeIssuance,
     },
   ],
@@ -77,6 +87,10 @@ export const acme = {
     issued: (tx, input) => {
       if (!takeManualAnswer(tx, input.order, input.result)) concludeIssuance(tx, input);
     },
+    unsigned: (tx, input) => {
+      if (!takeManualAnswer(tx, input.order, NO_SIGNER)) postpone(tx, input);
+    },
+    'crl-unsigned': abandonList,
     'crl-built': (tx, { ca, number, der, unnoted = [] }) => {
       noteCompromises(tx, unnoted);
       concludeList(tx, ca, number, der);

@@ -66,6 +66,9 @@ export type FeatureInput =
       readonly csr: string;
       readonly result: IssueAnswer;
     }
+  /** The signer is unavailable, so there is no certificate or CRL yet. */
+  | { readonly kind: 'unsigned'; readonly order: string }
+  | { readonly kind: 'crl-unsigned'; readonly ca: string; readonly number: number }
   | {
       readonly kind: 'crl-built';
       readonly ca: string;

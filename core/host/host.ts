@@ -16,7 +16,7 @@ import { type Ended, Exchanges } from '../runtime/exchanges.ts';
 import { Executor, type StateMachine } from '../runtime/executor.ts';
 import type { Result } from '../runtime/result.ts';
 import { inputOf, type PeerRequest } from './peer-calls.ts';
-import type { HostPorts } from './ports.ts';
+import type { HostPorts, Unavailable } from './ports.ts';
 
 /** Receives undefined if the node stopped before it could respond. */
 export type Answered<T = WebResponse> = (answer: T | undefined) => void;
@@ -143,7 +143,9 @@ export class Host {
         break;
       case 'build-crl':
         ports.buildCrl(effect, (built) => {
-          this.submit({ kind: 'crl-built', ca: effect.ca, number: effect.number, ...built });
+          const { ca, number } = effect;
+          if (built === 'unavailable') this.submit({ kind: 'crl-unsigned', ca, number });
+          else this.submit({ kind: 'crl-built', ca, number, ...built });
         });
         break;
       case 'sign-log':
@@ -176,8 +178,9 @@ export class Host {
   }
 
   #issue({ request }: EffectOf<'issue'>, permission: ValidationResult): void {
-    const done = (result: IssueAnswer): void => {
-      this.submit({ kind: 'issued', order: request.order, csr: request.csr, result });
+    const done = (result: IssueAnswer | Unavailable): void => {
+      if (result === 'unavailable') this.submit({ kind: 'unsigned', order: request.order });
+      else this.submit({ kind: 'issued', order: request.order, csr: request.csr, result });
     };
     try {
       if (permission.ok) this.#ports.issue(request, done);

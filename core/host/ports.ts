@@ -14,6 +14,9 @@ import type { CallOutcome, PeerCall } from './peer-calls.ts';
 export type CrlOrder = Omit<EffectOf<'build-crl'>, 'kind'>;
 export type BuiltList = Pick<Extract<Input, { kind: 'crl-built' }>, 'der' | 'unnoted'>;
 
+/** The CA's key cannot be used right now. */
+export type Unavailable = 'unavailable';
+
 export interface HostPorts extends ExecutorPorts<Effect> {
   readonly startTimer: StartTimer;
   /** Submits a `tick` at this monotonic time. Replaces the previous alarm. */
@@ -21,8 +24,8 @@ export interface HostPorts extends ExecutorPorts<Effect> {
   read(load: EffectOf<'load'>, done: (loaded: Loaded) => void): void;
   validate(request: ValidationRequest, done: (result: ValidationResult) => void): void;
   checkCaa(issue: EffectOf<'issue'>, done: (result: ValidationResult) => void): void;
-  issue(request: IssueRequest, done: (result: IssueAnswer) => void): void;
-  buildCrl(order: CrlOrder, done: (built: BuiltList) => void): void;
+  issue(request: IssueRequest, done: (result: IssueAnswer | Unavailable) => void): void;
+  buildCrl(order: CrlOrder, done: (built: BuiltList | Unavailable) => void): void;
   signLog(order: LogOrder): SignedLog;
   /**
    * The vote file (the sidecar) could not be written. Before it returns, this must submit a policy

@@ -13,6 +13,7 @@ import {
   type GossipConfig,
   type OutboundConfig,
 } from './setting/config.ts';
+import { keyFolder } from './setting/token-uri.ts';
 
 /** A configuration in which settings with a derived default may still be absent. */
 export interface Draft extends Omit<Config, 'database' | 'ca' | 'outbound' | 'gossip'> {
@@ -55,7 +56,7 @@ function completeCa(ca: CaDraft, draft: Draft): CaConfig {
   return {
     ...ca,
     isDefault: ca.isDefault ?? draft.ca.length === 1,
-    rootKeyFile: ca.rootKeyFile ?? join(dirname(ca.keyFile), 'root-key.pem'),
+    rootKeyFile: ca.rootKeyFile ?? join(keyFolder(ca), 'root-key.pem'),
     rootCertFile: ca.rootCertFile ?? join(dirname(ca.certFile), 'root.pem'),
     caaIdentities: ca.caaIdentities ?? draft.server.caaIdentities,
   };

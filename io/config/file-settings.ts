@@ -6,6 +6,7 @@ import { parseDatabaseUrl } from './setting/address.ts';
 import type { Config } from './setting/config.ts';
 import { SCHEMA } from './setting/schema.ts';
 import { fieldName, isSection, type SettingTable } from './setting/setting.ts';
+import { isTokenUri } from './setting/token-uri.ts';
 
 export interface FileSetting {
   readonly path: Path;
@@ -34,10 +35,11 @@ export function fileSettings(config: Config): readonly FileSetting[] {
 
 function inSection(keys: SettingTable, fields: Fields, above: Path): readonly FileSetting[] {
   return Object.entries(keys).flatMap(([key, setting]) => {
-    const isPath = 'format' in setting && setting.format === 'path';
+    const isPath = 'format' in setting && ['path', 'key-location'].includes(setting.format);
     if (!isPath && !isSection(setting)) return [];
     return entriesOf(fields[fieldName(key)], [...above, key]).flatMap(([path, value]) => {
       if (isSection(setting)) return inSection(setting.keys, value as Fields, path);
+      if (isTokenUri(value as string)) return [];
       const name = path.join('.');
       const use = STATE.test(name) ? 'state' : OUTPUT.test(name) ? 'output' : 'input';
       return [{ path, file: value as string, use }];

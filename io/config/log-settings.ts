@@ -2,12 +2,13 @@
 // them have no effect.
 // Invariant: a setting that has no effect produces a warning, never an error.
 
-import { dirname, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { readTrustAnchorId } from '../../core/issuance-log/trust-anchor.ts';
 import { quote } from './error.ts';
 import type { Path } from './locate.ts';
 import type { Config } from './setting/config.ts';
 import { MTC } from './setting/schema-issuing.ts';
+import { keyFolder } from './setting/token-uri.ts';
 import type { Violation } from './violation.ts';
 
 /** Matches absolute OIDs, as opposed to ids relative to IANA's enterprise number arc. */
@@ -49,8 +50,8 @@ export function logViolations({ mtc, ca }: Config): readonly Violation[] {
 
 /** The path of the log's signing key. */
 export function logKeyFile({ mtc, ca }: Pick<Config, 'mtc' | 'ca'>): string {
-  const { keyFile } = ca.find(({ isDefault }) => isDefault)!;
-  return resolve(mtc.signingKey?.keyFile ?? join(dirname(keyFile), 'log-key.pem'));
+  const folder = keyFolder(ca.find(({ isDefault }) => isDefault)!);
+  return resolve(mtc.signingKey?.keyFile ?? join(folder, 'log-key.pem'));
 }
 
 /** The id in the log's form; undefined if it is invalid. */

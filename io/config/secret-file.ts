@@ -2,15 +2,16 @@
 // Invariant: making another CA the default does not lose the file.
 
 import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { defaultFirst } from './derived.ts';
 import type { Config } from './setting/config.ts';
+import { keyFolder } from './setting/token-uri.ts';
 
 export const SECRET_FILE_NAME = 'cluster-secret.pem';
 
 /** The first that exists: the configured path, then the file next to each CA's key. Else the first. */
 export function clusterSecretFile({ server, ca }: Pick<Config, 'server' | 'ca'>): string {
-  const files = defaultFirst(ca).map(({ keyFile }) => join(dirname(keyFile), SECRET_FILE_NAME));
+  const files = defaultFirst(ca).map((each) => join(keyFolder(each), SECRET_FILE_NAME));
   if (server.clusterSecretFile !== undefined) files.unshift(server.clusterSecretFile);
   return files.find((file) => existsSync(file)) ?? files[0]!;
 }

@@ -21,6 +21,7 @@ import {
   type Leaf,
   type SettingTable,
 } from './setting/setting.ts';
+import { isTokenUri } from './setting/token-uri.ts';
 
 /** The paths of one CA's files on the responding host. */
 export type CaPlaces = {
@@ -46,7 +47,12 @@ export type SharedSettings = {
 /** The top-level keys and sections that have a shared setting. */
 const SHARED: readonly string[] = SHARED_SETTINGS.map((name) => name.split('.', 1)[0]!);
 /** Settings with these formats are host-specific, except for the client listeners. */
-const OF_A_HOST: ReadonlySet<FormatName> = new Set(['path', 'peer-url', 'listen-address']);
+const OF_A_HOST: ReadonlySet<FormatName> = new Set([
+  'path',
+  'key-location',
+  'peer-url',
+  'listen-address',
+]);
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -67,7 +73,8 @@ export function sharedSettings(config: Config): SharedSettings {
   }
   const cas = config.ca.map(({ id, isDefault, keyFile, certFile, rootCertFile }) => {
     const root = existsSync(rootCertFile) ? resolve(rootCertFile) : null;
-    return { id, isDefault, key: resolve(keyFile), cert: resolve(certFile), root };
+    const key = isTokenUri(keyFile) ? keyFile : resolve(keyFile);
+    return { id, isDefault, key, cert: resolve(certFile), root };
   });
   const hasOwnTls = config.tls.certFile !== undefined;
   const attestationRoots = Object.fromEntries(

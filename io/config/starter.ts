@@ -13,6 +13,8 @@ export interface Answers {
   readonly organization: string;
   /** The only domains and networks that the CA can certify; any if absent or empty. */
   readonly nameConstraints?: readonly string[];
+  /** The CA keys are not encrypted if this is absent or empty. */
+  readonly keyPasswordFile?: string;
   /** In CIDR notation. */
   readonly networks: readonly string[];
   /** The wildcard address: `0.0.0.0` or `::`. */
@@ -49,7 +51,7 @@ ${isTrial ? '' : plainListener(listener)}
 # The CA is created on the first start. Its name cannot be changed afterwards.
 common_name = ${toml(caName)}
 organization = ${toml(organization)}
-${constraintLines(answers)}${isTrial ? '' : `crl_url = ${toml(`http://${name}${plainPort}/ca/crl`)}\n`}
+${constraintLines(answers)}${passwordLines(answers)}${isTrial ? '' : `crl_url = ${toml(`http://${name}${plainPort}/ca/crl`)}\n`}
 # Certificate lifetime. ACME clients renew automatically.
 #validity_days = 90
 
@@ -71,6 +73,14 @@ function constraintLines({ nameConstraints = [] }: Answers): string {
   if (nameConstraints.length === 0) return '';
   return `# Clients reject certificates for other names. Adding one later takes a new root.
 name_constraints = [${nameConstraints.map(toml).join(', ')}]
+`;
+}
+
+function passwordLines({ keyPasswordFile }: Answers): string {
+  if (!keyPasswordFile) return '';
+  return `# The CA keys are encrypted with the password in this file.
+key_password_file = ${toml(keyPasswordFile)}
+require_encrypted_key = true
 `;
 }
 

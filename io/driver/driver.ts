@@ -14,7 +14,7 @@ import type {
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { type Answered, Host } from '../../core/host/host.ts';
 import type { CallOutcome, PeerCall, PeerRequest } from '../../core/host/peer-calls.ts';
-import type { BuiltList, CrlOrder, HostPorts } from '../../core/host/ports.ts';
+import type { BuiltList, CrlOrder, HostPorts, Unavailable } from '../../core/host/ports.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Now } from '../../core/lib/time.ts';
@@ -54,8 +54,8 @@ export interface Ports {
   readonly validate: (request: ValidationRequest) => Promise<ValidationResult>;
   /** Checks CAA records. */
   readonly permit: (questions: readonly CaaQuestion[]) => Promise<ValidationResult>;
-  readonly issue: (request: IssueRequest) => Promise<IssueAnswer>;
-  readonly buildCrl: (order: CrlOrder) => Promise<BuiltList>;
+  readonly issue: (request: IssueRequest) => Promise<IssueAnswer | Unavailable>;
+  readonly buildCrl: (order: CrlOrder) => Promise<BuiltList | Unavailable>;
   /** Undefined while this node keeps no issuance log. */
   readonly logKey?: () => LogKey | undefined;
   /** See `HostPorts`. Without it, the node fails when the vote file cannot be written. */

@@ -93,8 +93,30 @@ export function readPrivateKey(file: string): string {
   return toPem(label, der);
 }
 
+/** Like `readPrivateKey`, but also accepts an encrypted key. */
+export function readAnyPrivateKey(file: string): {
+  readonly pem: string;
+  readonly isEncrypted: boolean;
+} {
+  const { text, items, isPem } = contentsOf(file);
+  const plain = items.find(({ kind }) => kind === 'private key');
+  if (plain !== undefined) return { pem: toPem(plain.label, plain.der), isEncrypted: false };
+  const item = items.find(({ kind }) => kind === 'encrypted key');
+  if (item === undefined) throw withoutWanted(file, 'private key', text, items, isPem);
+  // The legacy format names its cipher in a header (RFC 1421).
+  const cipher = /^\s*(DEK-Info:.*\S)/m.exec(text)?.[1];
+  const headers = cipher === undefined ? '\n' : `\nProc-Type: 4,ENCRYPTED\n${cipher}\n\n`;
+  return { pem: toPem(item.label, item.der).replace('\n', () => headers), isEncrypted: true };
+}
+
 /** All recognized items in a file, including at least one of the wanted kind. */
 function itemsIn(file: string, wanted: Wanted): readonly Item[] {
+  const { text, items, isPem } = contentsOf(file);
+  if (items.some(({ kind }) => kind === wanted)) return items;
+  throw withoutWanted(file, wanted, text, items, isPem);
+}
+
+function contentsOf(file: string): { text: string; items: readonly Item[]; isPem: boolean } {
   const bytes = readFileBytes(file);
   // Notes between the blocks may be in any encoding.
   const text = decodeText(bytes) ?? Buffer.from(bytes).toString('latin1');
@@ -112,8 +134,7 @@ function itemsIn(file: string, wanted: Wanted): readonly Item[] {
     throw new FileError(file, `its PEM block "${cut}" is truncated`, 'copy the whole file again');
   }
   const items = blocks.length > 0 ? blocks.flatMap(itemOf) : valuesIn(bytes).flatMap(knownItem);
-  if (items.some(({ kind }) => kind === wanted)) return items;
-  throw withoutWanted(file, wanted, text, items, blocks.length > 0);
+  return { text, items, isPem: blocks.length > 0 };
 }
 
 function itemOf({ label, der, encrypted }: PemBlock): readonly Item[] {

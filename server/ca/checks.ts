@@ -6,13 +6,16 @@ import { equalBytes } from '../../core/lib/bytes.ts';
 import { readCertificates, readPrivateKey } from '../../io/files/credentials.ts';
 import { FileError } from '../../io/files/operator-file.ts';
 import { fromPem } from '../../io/files/pem.ts';
+import { OperatorError } from '../../io/operator-error.ts';
+import { openSigner } from '../signer/open.ts';
+import type { KeyAccess } from '../signer/password.ts';
 import { type Certificate, parseCertificate } from '../x509/certificate.ts';
 import { allowsUsage, findExtension, readBasicConstraints } from '../x509/extension-reader.ts';
 import { type Issuer, makeIssuer } from '../x509/issuer.ts';
 import { type CaKey, readCaKey } from '../x509/keys.ts';
 import { attempt } from '../x509/refusal.ts';
 import type { Signer } from '../x509/signer.ts';
-import { CaError, type KeyAccess } from './config.ts';
+import { CaError } from './config.ts';
 
 /** The certificates in file order, and the file's text as plain PEM. */
 export interface CertFile {
@@ -21,11 +24,16 @@ export interface CertFile {
 }
 
 /** Opens a CA's key from its setting; undefined if there is no such key. Throws CaError. */
-export function openKey(label: string, location: string, _access: KeyAccess): Signer | undefined {
-  return readKeyFile(label, location);
+export function openKey(label: string, location: string, access: KeyAccess): Signer | undefined {
+  try {
+    return openSigner(location, access);
+  } catch (error) {
+    if (!(error instanceof OperatorError)) throw error;
+    throw new CaError(`${label} ${error.message}`, { cause: error.cause ?? error });
+  }
 }
 
-/** Reads a key; undefined if the file does not exist. `label` names the setting. */
+/** Reads an unencrypted key; undefined if the file does not exist. `label` names the setting. */
 export function readKeyFile(label: string, path: string): CaKey | undefined {
   const pem = plainPem(label, () => readPrivateKey(path));
   if (pem === undefined) return undefined;

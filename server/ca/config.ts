@@ -2,19 +2,15 @@
 // Invariant: every CaError names the file and the fix.
 
 import { dirname, join } from 'node:path';
+import { keyFolder } from '../../io/config/setting/token-uri.ts';
 import { OperatorError } from '../../io/operator-error.ts';
+import type { KeyAccess } from '../signer/password.ts';
 import type { CaKeyType } from '../x509/keys.ts';
-
-/** What it takes to open a protected key. */
-export interface KeyAccess {
-  readonly keyPasswordFile?: string | undefined;
-  readonly requireEncryptedKey?: boolean | undefined;
-}
 
 /** One `[[ca]]` entry. */
 export interface CaConfig extends KeyAccess {
   readonly id: string;
-  /** PEM of the issuing key. */
+  /** The issuing key: a file or a PKCS#11 URI. */
   readonly keyFile: string;
   /** PEM of the issuing certificate, followed by its chain. */
   readonly certFile: string;
@@ -59,7 +55,7 @@ export function caPaths(
   return {
     key: config.keyFile,
     cert: config.certFile,
-    rootKey: config.rootKeyFile ?? join(dirname(config.keyFile), 'root-key.pem'),
+    rootKey: config.rootKeyFile ?? join(keyFolder(config), 'root-key.pem'),
     rootCert: config.rootCertFile ?? rootBeside(config.certFile),
     keyPasswordFile: config.keyPasswordFile,
     requireEncryptedKey: config.requireEncryptedKey,

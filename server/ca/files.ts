@@ -19,7 +19,7 @@ import {
 import { type CaConfig, CaError, type CaPaths, caPaths } from './config.ts';
 import { pendingPath, readIfPresent, settle } from './durable-files.ts';
 import { requireSame } from './lineage.ts';
-import { type CaDoor, type CaFiles, createCa } from './maker.ts';
+import { type CaDoor, type CaFiles, createCa, lockOf } from './maker.ts';
 import { withHistory } from './replaced-key.ts';
 import { rootListIn } from './root-list.ts';
 import { latestOf, type Succession } from './succession.ts';
@@ -52,7 +52,7 @@ function openOrCreate(config: CaConfig, paths: CaPaths, door: CaDoor): Successio
     }
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOCK_POLL_MS);
   }
-  const pending = pendingPath(paths.key);
+  const pending = pendingPath(lockOf(paths));
   throw new CaError(
     `${pending} exists: another process is creating this CA or was interrupted; ` +
       `if no other process is running, delete ${pending} and start again`,

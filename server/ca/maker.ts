@@ -4,16 +4,19 @@
 
 import { errorCode } from '../../core/lib/errors.ts';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../core/lib/time.ts';
+import { isTokenUri } from '../../io/config/setting/token-uri.ts';
 import { toPem } from '../../io/files/pem.ts';
 import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
+import { createSigner } from '../signer/open.ts';
 import { type Certificate, signCertificate } from '../x509/certificate.ts';
 import type { RevokedEntry } from '../x509/crl.ts';
 import { parseCrl, type RevocationList } from '../x509/crl-reader.ts';
 import { type Issuer, makeIssuer } from '../x509/issuer.ts';
-import { type CaKey, generateCaKey, type RandomBytes } from '../x509/keys.ts';
+import type { RandomBytes } from '../x509/keys.ts';
 import { encodeName, MAX_NAME_PART } from '../x509/name.ts';
+import type { Signer } from '../x509/signer.ts';
 import type { Chain } from './chain.ts';
-import { checkIssuing, issuerOf, readCertFile, readKeyFile } from './checks.ts';
+import { checkIssuing, issuerOf, openKey, readCertFile } from './checks.ts';
 import { type CaConfig, CaError, type CaPaths } from './config.ts';
 import {
   dropPending,
@@ -94,12 +97,11 @@ export interface CaFiles {
   readonly made?: string;
 }
 
-/** Describes what was created, indexed by the number of new root files. */
-const MADE = [
-  'a new intermediate CA under the existing root CA',
-  'a new root certificate for the existing root key, and an intermediate CA',
-  'a new root CA and intermediate CA',
-] as const;
+const MADE = {
+  intermediate: 'a new intermediate CA under the existing root CA',
+  rootCertificate: 'a new root certificate for the existing root key, and an intermediate CA',
+  root: 'a new root CA and intermediate CA',
+} as const;
 const DAYS_PER_YEAR = 365.25;
 
 /**
@@ -115,19 +117,27 @@ export function createCa(config: CaConfig, paths: CaPaths, door: CaDoor): CaFile
         'restore it, or set two separate files to create a new CA',
     );
   }
-  if (readIfPresent(pendingPath(paths.key)) !== undefined) return undefined;
-  const key = generateCaKey(config.keyType, door.random);
-  if (!lock({ path: paths.key, content: key.toPem(), mode: 0o600 })) return undefined;
+  const lockFile = lockOf(paths);
+  if (readIfPresent(pendingPath(lockFile)) !== undefined) return undefined;
+  const newKey = () => createSigner(paths.key, config.keyType, paths, door.random);
+  // A key in a token outlasts a failed start, so it is generated as late as possible.
+  const inFile = isTokenUri(paths.key) ? undefined : newKey();
+  if (!lock({ path: lockFile, content: inFile?.content ?? '', mode: 0o600 })) return undefined;
   try {
-    if (readIfPresent(paths.key) === undefined && readIfPresent(paths.cert) === undefined) {
-      return writeCa(config, paths, door, key);
+    if (readIfPresent(lockFile) === undefined && readIfPresent(paths.cert) === undefined) {
+      return writeCa(config, paths, door, () => (inFile ?? newKey()).key);
     }
-    dropPending(paths.key);
+    dropPending(lockFile);
     return undefined;
   } catch (error) {
-    dropPending(paths.key);
+    dropPending(lockFile);
     throw error;
   }
+}
+
+/** The path whose pending file is the lock. */
+export function lockOf({ key, cert }: CaPaths): string {
+  return isTokenUri(key) ? `${cert}.lock` : key;
 }
 
 function lock(file: NewFile): boolean {
@@ -140,8 +150,9 @@ function lock(file: NewFile): boolean {
   }
 }
 
-function writeCa(config: CaConfig, paths: CaPaths, door: CaDoor, key: CaKey): CaFiles {
-  const { root, files: rootFiles } = openRoot(config, paths, door);
+function writeCa(config: CaConfig, paths: CaPaths, door: CaDoor, newKey: () => Signer): CaFiles {
+  const { root, files: rootFiles, made } = openRoot(config, paths, door);
+  const key = newKey();
   const parts = caParts(config, door, config.commonName, key);
   const der = signCertificate(planIntermediate(parts, root, rootAddresses(config)), root.key);
   const list = signRootList(root, door.nowMs);
@@ -152,13 +163,14 @@ function writeCa(config: CaConfig, paths: CaPaths, door: CaDoor, key: CaKey): Ca
     writePending(file);
   }
   for (const { path } of rootFiles) settle(path);
-  settle(paths.key);
+  if (isTokenUri(paths.key)) dropPending(lockOf(paths));
+  else settle(paths.key);
   settle(paths.cert);
   return {
     issuer: makeIssuer(key, der),
     above: [root.certificate],
     rootList: parseCrl(list),
-    made: MADE[rootFiles.length]!,
+    made,
   };
 }
 
@@ -175,13 +187,13 @@ function openRoot(
   config: CaConfig,
   paths: CaPaths,
   door: CaDoor,
-): { root: Issuer; files: readonly NewFile[] } {
-  const rootKey = readKeyFile('root key file', paths.rootKey);
+): { root: Issuer; files: readonly NewFile[]; made: string } {
+  const rootKey = openKey('root key file', paths.rootKey, paths);
   const file = readCertFile('root certificate file', paths.rootCert);
   if (rootKey !== undefined && file !== undefined) {
     const root = issuerOf(rootKey, file.certificates, paths.rootKey, paths.rootCert);
     checkIssuing(root.certificate, paths.rootCert, door.nowMs);
-    return { root, files: [] };
+    return { root, files: [], made: MADE.intermediate };
   }
   if (file !== undefined) {
     throw new CaError(
@@ -190,15 +202,17 @@ function openRoot(
         'certificate away to create a new root CA',
     );
   }
-  const key = rootKey ?? generateCaKey(config.keyType, door.random);
+  const { key, content } = rootKey
+    ? { key: rootKey, content: undefined }
+    : createSigner(paths.rootKey, config.keyType, paths, door.random);
   const parts = caParts(config, door, rootName(config), key);
   // The root must outlive the issuing certificate so that it can renew it.
   const notAfterMs = parts.notAfterMs + lifetimeMs(config);
   const der = signCertificate(planRoot({ ...parts, notAfterMs }), key);
-  const keyFile: NewFile = { path: paths.rootKey, content: key.toPem(), mode: 0o600 };
   const certFile = { path: paths.rootCert, content: toPem('CERTIFICATE', der), mode: 0o644 };
-  const files = rootKey === undefined ? [keyFile, certFile] : [certFile];
-  return { root: makeIssuer(key, der), files };
+  const files =
+    content === undefined ? [certFile] : [{ path: paths.rootKey, content, mode: 0o600 }, certFile];
+  return { root: makeIssuer(key, der), files, made: rootKey ? MADE.rootCertificate : MADE.root };
 }
 
 /** The lifetime of CA certificates. Both bounds are inclusive (RFC 5280 §4.1.2.5). */
@@ -211,7 +225,7 @@ function rootName({ commonName }: CaConfig): string {
   return commonName.slice(0, MAX_NAME_PART - end.length) + end;
 }
 
-function caParts(config: CaConfig, door: CaDoor, commonName: string, key: CaKey): CaPlanParts {
+function caParts(config: CaConfig, door: CaDoor, commonName: string, key: Signer): CaPlanParts {
   const { organization } = config;
   const notBeforeMs = wholeSecond(door.nowMs - CLOCK_GRACE_MS);
   return {

@@ -3,7 +3,9 @@
 // Invariant: the root key is read only to certify a responder, and is not kept in memory.
 
 import { equalBytes } from '../../core/lib/bytes.ts';
+import { isTokenUri } from '../../io/config/setting/token-uri.ts';
 import { fromPem } from '../../io/files/pem.ts';
+import type { KeyAccess } from '../signer/password.ts';
 import { type Certificate, parseCertificate } from '../x509/certificate.ts';
 import { makeIssuer } from '../x509/issuer.ts';
 import type { Standing } from '../x509/ocsp-response.ts';
@@ -34,6 +36,7 @@ const RETRY_MS = 60_000;
 export function rootAbove(
   { id, issuer, heirs, rootPem, rootList }: OpenedCa,
   keyFile: string,
+  access: KeyAccess,
 ): RootAuthority | undefined {
   if (rootPem === undefined) return undefined;
   const certificate = parseCertificate(fromPem(rootPem)[0]!.der);
@@ -57,7 +60,7 @@ export function rootAbove(
     ...{ id, certificate, publicKey: key.value, standings },
     responderAt: async (nowMs) => {
       if (performance.now() < retryMs) return undefined;
-      const root = keyIn(keyFile, certificate);
+      const root = keyIn(keyFile, access, certificate);
       const limits = chainLimits([certificate]);
       const next = root && (await responderAt(makeIssuer(root, certificate.der), limits, nowMs));
       // A responder without a certificate would be the root itself.
@@ -68,9 +71,11 @@ export function rootAbove(
   };
 }
 
-function keyIn(file: string, { spki }: Certificate): Signer | undefined {
+function keyIn(file: string, access: KeyAccess, { spki }: Certificate): Signer | undefined {
+  // A root in a token is for commands only: opening it would block the server.
+  if (isTokenUri(file)) return undefined;
   try {
-    const key = openKey('root key file', file, {});
+    const key = openKey('root key file', file, access);
     return key && equalBytes(key.publicKey.spki, spki) ? key : undefined;
   } catch (error) {
     if (error instanceof CaError) return undefined;

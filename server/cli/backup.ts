@@ -3,11 +3,11 @@
 
 import { existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { readPassphrase, requireLength } from '../../io/files/passphrase.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { backUp, restore } from '../node/backup.ts';
 import { databasePlace } from '../node/store.ts';
 import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
-import { readPassphrase, requireLength } from './passphrase.ts';
 import { requireThisHost } from './remote.ts';
 import { show, withConfig } from './server-command.ts';
 

@@ -155,16 +155,21 @@ export function changeRoot(values: OptionValues, context: Context): Promise<Exit
 
 function ceremonyOf({ ca, whole, values }: CaSession, candidates?: readonly CaFiles[]): Ceremony {
   return beginCeremony(
-    ca,
+    forRootKey({ ca, values }),
     whole,
     textOption(values, 'root-key') ?? caPaths(ca).rootKey,
     candidates,
   );
 }
 
+/** The CA's settings, with the password that applies to root keys. */
+function forRootKey({ ca, values }: Pick<CaSession, 'ca' | 'values'>): CaSession['ca'] {
+  return { ...ca, keyPasswordFile: textOption(values, 'root-password-file') ?? ca.keyPasswordFile };
+}
+
 /** Uses the key at `location` if there is one, so that a failed run can be repeated. */
 function newRootKey(session: CaSession, location: string): Signer {
-  const key = keyAt(session, '--new-root-key', location);
+  const key = keyAt({ ...session, ca: forRootKey(session) }, '--new-root-key', location);
   const used = generationsOf(session.whole).flatMap(({ issuer, above, alternate = [] }) => {
     return [issuer.certificate, ...above, ...alternate];
   });

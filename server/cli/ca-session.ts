@@ -29,6 +29,8 @@ import { CRL_LABEL } from '../ca/root-list.ts';
 import { latestOf, succession } from '../ca/succession.ts';
 import { implausible } from '../host/build-date.ts';
 import { plainConfig } from '../node/authorities.ts';
+import { keyName } from '../signer/about.ts';
+import { createSigner } from '../signer/open.ts';
 import { isListOf } from '../x509/crl-reader.ts';
 import { type CaKey, generateCaKey, isInMemory } from '../x509/keys.ts';
 import type { Signer } from '../x509/signer.ts';
@@ -103,9 +105,10 @@ export async function openSession(command: CaCommand): Promise<CaSession> {
 export function keyAt({ ca, door, context }: CaCommand, label: string, location: string): Signer {
   const found = openKey(label, location, ca);
   if (found !== undefined) return found;
-  const key = generateCaKey(ca.keyType, door.random);
-  saveKey(location, key.toPem(), `set ${label} to a path that you can write`);
-  context.tell(`wrote a new key to ${location}\n`);
+  const { key, content } = createSigner(location, ca.keyType, ca, door.random);
+  if (content !== undefined)
+    saveKey(location, content, `set ${label} to a path that you can write`);
+  context.tell(`wrote a new key to ${keyName(location)}\n`);
   return key;
 }
 

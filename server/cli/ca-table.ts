@@ -1,4 +1,5 @@
-// The command table for renewing a CA and replacing its keys. The handlers are loaded on first use.
+// The command table for renewing a CA, and for replacing and protecting its keys. The handlers are
+// loaded on first use.
 
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
 import { type Command, later, type Option } from './command.ts';
@@ -13,6 +14,11 @@ const ROOT_KEY: Option = {
   name: 'root-key',
   value: 'FILE',
   doc: 'Root CA private key, or its pkcs11: URI. Default: the root_key_file setting.',
+};
+const ROOT_PASSWORD: Option = {
+  name: 'root-password-file',
+  value: 'FILE',
+  doc: 'File with the password of the root key. Default: the key_password_file setting.',
 };
 const DELAY: Option = {
   name: 'delay',
@@ -39,6 +45,7 @@ export const ROLLOVER_COMMANDS: readonly Command[] = [
       SERVER_CONFIG,
       CA_OPTION,
       ROOT_KEY,
+      ROOT_PASSWORD,
       {
         name: 'new-key',
         doc: 'Also generate a new intermediate key. The CRL for the old key is still published.',
@@ -103,6 +110,7 @@ export const ROLLOVER_COMMANDS: readonly Command[] = [
       SERVER_CONFIG,
       CA_OPTION,
       ROOT_KEY,
+      ROOT_PASSWORD,
       {
         name: 'new-root-key',
         value: 'FILE',
@@ -139,6 +147,7 @@ export const ROLLOVER_COMMANDS: readonly Command[] = [
       SERVER_CONFIG,
       CA_OPTION,
       ROOT_KEY,
+      ROOT_PASSWORD,
       {
         name: 'revoke',
         value: 'SERIAL',
@@ -153,5 +162,45 @@ export const ROLLOVER_COMMANDS: readonly Command[] = [
       { name: 'json', doc: 'Print the revoked serial numbers as JSON.' },
     ],
     run: later(async () => (await import('./ca-renewal.ts')).renewRootList),
+  },
+];
+
+export const KEY_COMMANDS: readonly Command[] = [
+  {
+    words: ['ca', 'encrypt'],
+    summary: "Encrypt this node's CA key files.",
+    details: [
+      'Encrypts the intermediate key, the root key if it is here, and the cluster secret with the',
+      'password in key_password_file. Set that first, and restart the node afterwards.',
+    ],
+    options: [
+      SERVER_CONFIG,
+      CA_OPTION,
+      {
+        name: 'old-password-file',
+        value: 'FILE',
+        doc: 'To change the password: the file with the previous one.',
+      },
+    ],
+    run: later(async () => (await import('./ca-keys.ts')).encryptKeys),
+  },
+  {
+    words: ['ca', 'token'],
+    summary: 'Set up an existing CA key in a PKCS#11 token.',
+    details: [
+      'Set key_file to a pkcs11: URI first. A new CA needs no such step: the first start, or',
+      '`akamu ca csr`, generates its key in the token.',
+    ],
+    options: [
+      SERVER_CONFIG,
+      CA_OPTION,
+      { name: 'import', value: 'FILE', doc: 'Copy the key in FILE into the token.' },
+      {
+        name: 'adopt',
+        doc: 'Use a key that is already in the token, and that Akamu has never used as a file.',
+      },
+      { name: 'root', doc: 'Set up the key of root_key_file instead of key_file.' },
+    ],
+    run: later(async () => (await import('./ca-keys.ts')).prepareToken),
   },
 ];

@@ -4,7 +4,7 @@
 
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
 import { deactivateAccount, revokeCertificate, revokeKey } from './ca-commands.ts';
-import { ROLLOVER_COMMANDS } from './ca-table.ts';
+import { KEY_COMMANDS, ROLLOVER_COMMANDS } from './ca-table.ts';
 import { showStatus } from './cluster-status.ts';
 import { type Command, later } from './command.ts';
 import { printCompletion } from './completion.ts';
@@ -179,6 +179,7 @@ export const COMMANDS: readonly Command[] = [
   },
   CA_SHOW_COMMAND,
   ...ROLLOVER_COMMANDS,
+  ...KEY_COMMANDS,
   ...LOG_COMMANDS,
   ...CLUSTER_SETUP_COMMANDS,
   {

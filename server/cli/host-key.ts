@@ -26,7 +26,7 @@ export function hostSecret(config: Config): ClusterSecret | undefined {
 }
 
 function savedSecret(config: Config): ClusterSecret | undefined {
-  return readSecretFile(clusterSecretFile(config))?.secret;
+  return readSecretFile(clusterSecretFile(config), config.ca)?.secret;
 }
 
 function derivedSecret({ ca }: Config): ClusterSecret | undefined {

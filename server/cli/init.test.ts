@@ -50,10 +50,12 @@ test('an answer that cannot work is asked again, with the reason', async () => {
     ...names,
     ...limits,
     ...networks,
+    'yes',
+    'none',
   ]);
   assert.is(code, 0, err);
-  assert.is(asked.length, 16);
-  assert.is(err.match(/^fix: /gm)?.length, 11);
+  assert.is(asked.length, 18);
+  assert.is(err.match(/^fix: /gm)?.length, 12);
   assert.match(err, "clients would reject the CA's own certificate for ca.corp.test");
   assert.equal(written().ca[0]!.nameConstraints, ['corp.test', '10.0.0.0/8']);
   const { baseUrl, ca, server } = written();
@@ -85,7 +87,7 @@ test('--yes takes what is proposed, with a terminal and without', async () => {
   assert.ok(written().ca[0]!.commonName.endsWith(' CA'));
   assert.is((await runCommand(['init', '--yes', '--force'])).code, 0);
   assert.is(readFileSync('akamu.toml', 'utf8'), first);
-  assert.is((await initWith(['', '', '', '', ''], '--force')).code, 0);
+  assert.is((await initWith(['', '', '', '', '', ''], '--force')).code, 0);
   assert.is(readFileSync('akamu.toml', 'utf8'), first, 'Enter every time is the same');
 });
 
@@ -96,7 +98,7 @@ test('--full writes every setting and asks nothing', async () => {
 });
 
 test('a trial for localhost proposes loopback', async () => {
-  assert.is((await initWith(['', 'localhost', '', '', ''])).code, 0);
+  assert.is((await initWith(['', 'localhost', '', '', '', ''])).code, 0);
   assert.equal(written().server.validationNetworks, ['127.0.0.0/8', '::1']);
   assert.is(written().listenAddr, '127.0.0.1:8443');
 });
@@ -118,6 +120,7 @@ test("a cluster needs the load balancer's name, and its first node starts withou
     '',
     '',
     'none',
+    '',
     '0.0.0.0',
     '10.1.2.3',
   ]);
@@ -134,7 +137,7 @@ test("a cluster needs the load balancer's name, and its first node starts withou
 
 test('options answer the questions, with a terminal and without', async () => {
   const options =
-    '--cluster --host ca.corp.test --ca-name Corp --name-constraints none --networks 10.0.0.0/8 --address fd00::1';
+    '--cluster --host ca.corp.test --ca-name Corp --name-constraints none --networks 10.0.0.0/8 --key-password-file none --address fd00::1';
   const { code, asked } = await initWith([], ...options.split(' '));
   assert.equal([code, asked], [0, []]);
   const first = readFileSync('akamu.toml', 'utf8');

@@ -1,13 +1,18 @@
 // `akamu init`: writes a configuration file, either a short one from a few answers or a full one.
 // Invariant: it asks no questions unless the session is interactive.
 
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { errorMessage } from '../../core/lib/errors.ts';
 import { subjectOf } from '../../io/config/ca-names.ts';
 import { exampleConfig, readConfig } from '../../io/config/index.ts';
 import { type Answers, starterConfig } from '../../io/config/starter.ts';
+import { readPassphrase, requireLength } from '../../io/files/passphrase.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { wrap } from '../../io/printable.ts';
 import { isLoopbackHost } from '../../io/validate/own-addresses.ts';
+import { settle, writePending } from '../ca/durable-files.ts';
 import { machineName, thisMachine } from '../host/machine.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from './command.ts';
 import { ConfigFile } from './config-file.ts';
@@ -20,6 +25,7 @@ import {
   houseOf,
   nameQuestion,
   networksQuestion,
+  PASSWORD_QUESTION,
   type Question,
   requireAnswer,
 } from './questions.ts';
@@ -28,7 +34,15 @@ import type { Ask } from './terminal.ts';
 type CaName = Pick<Answers, 'caName' | 'organization'>;
 
 /** The options that answer a question. */
-const ANSWERS = ['cluster', 'host', 'ca-name', 'name-constraints', 'networks', 'address'];
+const ANSWERS = [
+  'cluster',
+  'host',
+  'ca-name',
+  'name-constraints',
+  'networks',
+  'key-password-file',
+  'address',
+];
 
 export async function initialize(values: OptionValues, context: Context): Promise<ExitCode> {
   const file = new ConfigFile(values);
@@ -59,6 +73,7 @@ export async function initialize(values: OptionValues, context: Context): Promis
     context.tell('\nakamu init: cancelled; no file was written\n');
     return EXIT.failure;
   }
+  if (answers.keyPasswordFile) providePassword(answers.keyPasswordFile, context);
   const { program } = thisMachine();
   const next = [
     'review it; the CA name cannot be changed after the first start',
@@ -97,9 +112,22 @@ async function interview(
   if (nameConstraints === undefined) return undefined;
   const networks = await answer(networksQuestion(host, machine), 'networks');
   if (networks === undefined) return undefined;
+  if (made && values.has('key-password-file')) {
+    throw new OperatorError('--key-password-file only applies to a new CA; use akamu ca encrypt');
+  }
+  const keyPasswordFile = made ? '' : await answer(PASSWORD_QUESTION, 'key-password-file');
+  if (keyPasswordFile === undefined) return undefined;
   const organization = made?.organization ?? houseOf(host);
   const everywhere = machine.addresses.some((each) => each.includes(':')) ? '::' : '0.0.0.0';
-  const answers = { host, caName, organization, nameConstraints, networks, everywhere };
+  const answers = {
+    host,
+    caName,
+    organization,
+    nameConstraints,
+    networks,
+    keyPasswordFile,
+    everywhere,
+  };
   if (!isCluster) return answers;
   // In a trial, 127.0.0.1 stays free for the load balancer.
   const own = isLoopbackHost(host) ? ['127.0.0.11'] : machine.addresses;
@@ -110,6 +138,26 @@ async function interview(
     `${host} and ${nodeAddress} do not go together: for a trial on one machine, both must be ` +
       'loopback, and otherwise neither',
   );
+}
+
+/** Checks the password in a file, or generates one. systemd provides its credentials itself. */
+function providePassword(file: string, context: Context): void {
+  if (existsSync(file)) {
+    requireLength(readPassphrase(file));
+    return;
+  }
+  if (file.startsWith('/run/credentials/')) return;
+  try {
+    writePending({
+      path: file,
+      content: `${randomBytes(24).toString('base64url')}\n`,
+      mode: 0o600,
+    });
+    settle(file);
+  } catch (error) {
+    throw new OperatorError(`cannot create ${file} (${errorMessage(error)}); choose another path`);
+  }
+  context.tell(`wrote a new password to ${file}\nkeep a copy: the CA keys are lost without it\n`);
 }
 
 /** Asks until the answer is valid. */

@@ -16,6 +16,7 @@ import {
 import { isLoopback, listenText, parseListenAddress } from '../../io/config/setting/address.ts';
 import { GOSSIP_PORT } from '../../io/config/starter.ts';
 import { MAX_FILE_BYTES } from '../../io/files/operator-file.ts';
+import { readPassphrase, requireLength } from '../../io/files/passphrase.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { shellWord } from '../../io/printable.ts';
 import { isLoopbackHost } from '../../io/validate/own-addresses.ts';
@@ -28,7 +29,6 @@ import { AdminFailure } from './admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { ConfigFile } from './config-file.ts';
 import { nodeUrls } from './node-urls.ts';
-import { readPassphrase, requireLength } from './passphrase.ts';
 import { addressQuestion, requireAnswer } from './questions.ts';
 
 const UNIT_MS = new Map([

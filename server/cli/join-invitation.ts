@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs';
 import { parseDatabaseUrl } from '../../io/config/index.ts';
 import { describeSource } from '../../io/config/secret-source.ts';
 import { readTextFile } from '../../io/files/operator-file.ts';
+import { readPassphrase } from '../../io/files/passphrase.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { printable } from '../../io/printable.ts';
 import { thisMachine } from '../host/machine.ts';
@@ -16,7 +17,6 @@ import { routeTo } from '../setup/route.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { ConfigFile } from './config-file.ts';
 import { joinCluster } from './join.ts';
-import { readPassphrase } from './passphrase.ts';
 import { addressQuestion, requireAnswer } from './questions.ts';
 
 /** A URL, or an attempt at one such as `node1:8081`. */

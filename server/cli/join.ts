@@ -20,6 +20,7 @@ import {
 import { describeSource } from '../../io/config/secret-source.ts';
 import { checkFormat } from '../../io/config/setting/format.ts';
 import { trustingContext } from '../../io/files/client-tls.ts';
+import { readAnyPrivateKey } from '../../io/files/credentials.ts';
 import { readTlsTrust } from '../../io/files/trust-anchors.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { printable, shellWord } from '../../io/printable.ts';
@@ -92,6 +93,11 @@ export async function joinCluster(
 function clusterSecret(url: string): Uint8Array {
   const { key, cert, root } = DEFAULT_CA;
   const isThere = existsSync(key) && existsSync(cert);
+  if (isThere && readAnyPrivateKey(key).isEncrypted) {
+    throw new OperatorError(
+      `${key} is encrypted; join with an invitation instead (akamu cluster invite)`,
+    );
+  }
   const files = isThere && loadIfPresent({ key, cert, rootCert: root, rootKey: '' });
   if (files) {
     const saved = readSecretFile(SECRET_HERE);

@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { chownSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { logKeyFile } from '../../io/config/log-settings.ts';
+import { isTokenUri } from '../../io/config/setting/token-uri.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { shellWord } from '../../io/printable.ts';
 import { makeLogKey } from '../issuance-log/key-file.ts';
@@ -30,7 +31,8 @@ export async function createLog(values: OptionValues, context: Context): Promise
     makeLogKey(file, node, (length) => new Uint8Array(randomBytes(length)));
     if (process.getuid?.() === 0) {
       // Root may be running this on behalf of the server's user.
-      const { uid, gid } = statSync(config.ca.find(({ isDefault }) => isDefault)!.keyFile);
+      const { keyFile, certFile } = config.ca.find(({ isDefault }) => isDefault)!;
+      const { uid, gid } = statSync(isTokenUri(keyFile) ? certFile : keyFile);
       for (const each of [file, votesFile(dirname(file))]) chownSync(each, uid, gid);
     }
     show(values, context, { file, founder: node }, () => {

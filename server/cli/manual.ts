@@ -7,6 +7,7 @@ import { dirname, resolve } from 'node:path';
 import { errorMessage } from '../../core/lib/errors.ts';
 import { KEY_TYPES } from '../../io/config/setting/config.ts';
 import { FileError, readFileBytes } from '../../io/files/operator-file.ts';
+import { readPassphrase } from '../../io/files/passphrase.ts';
 import { toPem } from '../../io/files/pem.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { plainJson, printableData } from '../../io/printable.ts';
@@ -31,7 +32,6 @@ import {
   textOption,
 } from './command.ts';
 import { facts, misused, momentOf } from './found.ts';
-import { readPassphrase } from './passphrase.ts';
 import { read, show, withConfig } from './server-command.ts';
 
 const PUBLIC = 0o644;

@@ -11,12 +11,13 @@ import { logKeyFile } from '../../io/config/log-settings.ts';
 import { Places } from '../../io/config/places.ts';
 import { parseDatabaseUrl } from '../../io/config/setting/address.ts';
 import { SYSTEM_ROOTS } from '../../io/config/setting/database-url.ts';
+import { isTokenUri } from '../../io/config/setting/token-uri.ts';
 import { readCertificates, readPrivateKey } from '../../io/files/credentials.ts';
 import { FileError } from '../../io/files/operator-file.ts';
 import { readTrustAnchors } from '../../io/files/trust-anchors.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { Doubt } from '../ca/chain-doubts.ts';
-import { checkIssuing, readCertFile, readKeyFile } from '../ca/checks.ts';
+import { checkIssuing, openKey, readCertFile } from '../ca/checks.ts';
 import { caPaths } from '../ca/config.ts';
 import { loadIfPresent } from '../ca/files.ts';
 import { fromFiles, listenerDoubts } from '../http/tls.ts';
@@ -85,7 +86,7 @@ function caCheck(ca: CaConfig, path: Path, nowMs: number): Check {
   const run = (): readonly Doubt[] => {
     // This machine may have only one of the files, if the CA's key is kept elsewhere.
     if (!existsSync(keyFile) || !existsSync(certFile)) {
-      readKeyFile('key_file', keyFile);
+      if (!isTokenUri(keyFile)) openKey('key_file', keyFile, ca);
       readCertFile('cert_file', certFile);
       return [];
     }
@@ -145,7 +146,9 @@ function logChecks({ config }: LoadedConfig): Check[] {
     [['mtc', 'enabled'], file],
   ];
   const run = (): readonly Doubt[] => {
-    const isFirst = ca.every(({ keyFile }) => !existsSync(keyFile));
+    const isFirst = ca.every(
+      ({ keyFile, certFile }) => !existsSync(isTokenUri(keyFile) ? certFile : keyFile),
+    );
     const isAlone = !callsPeers(gossip);
     if (readLogKey(file) !== undefined || isFirst || isAlone) return [];
     const fix = 'copy it from another node, or create it on a running node with: akamu log create';

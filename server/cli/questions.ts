@@ -101,6 +101,23 @@ export function constraintsQuestion(host: string): Question<readonly string[]> {
   };
 }
 
+/** The answer is a path, or empty for none. */
+export const PASSWORD_QUESTION: Question<string> = {
+  text:
+    'Encrypt the CA keys? Enter the path of a password file, which is created if it\n' +
+    'does not exist. Keep it apart from the keys and their backups.',
+  proposal: NONE,
+  read: (answer) => {
+    if (/^(?:none|no?)$/i.test(answer)) return { value: '' };
+    const fix = `enter a path such as /etc/akamu-key-password, or ${NONE}`;
+    if (/^(?:y|yes|-)$/i.test(answer)) return { message: 'that is not a path', fix };
+    const complaint = checkFormat('path', answer);
+    return complaint
+      ? { ...complaint, message: `the path ${complaint.message}` }
+      : { value: answer };
+  },
+};
+
 function includesHost(name: string, host: string): boolean {
   const type = parseNetwork(host) === undefined ? 'dns' : 'ip';
   const constraints = { permitted: { [type]: [name.replace(/^\*/, '')] }, excluded: {} };

@@ -22,7 +22,8 @@ export const INIT_COMMAND: Command = {
   summary: 'Create a config file.',
   details: [
     'Asks whether this is the first node of a cluster, and for the hostname that clients use, the',
-    'CA name, name constraints and the private networks to validate in. Then writes a config file.',
+    'CA name, name constraints, the private networks to validate in, and whether to encrypt the CA',
+    'keys. Then writes a config file.',
     'Options answer these questions in advance. Without a terminal or any such option, it behaves',
     'like --full. An existing file is only overwritten with --force.',
   ],
@@ -44,6 +45,11 @@ export const INIT_COMMAND: Command = {
       name: 'networks',
       value: 'LIST',
       doc: 'Private networks that validation may connect to, separated by commas, or "none".',
+    },
+    {
+      name: 'key-password-file',
+      value: 'FILE',
+      doc: 'Encrypt the CA keys with the password in FILE, which is created if it is missing.',
     },
     address("this host's first address"),
     { name: 'yes', short: 'y', doc: 'Accept the suggested answers without prompting.' },

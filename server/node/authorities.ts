@@ -11,6 +11,8 @@ import { certificateSpec } from '../../core/object/records.ts';
 import { defaultFirst } from '../../io/config/derived.ts';
 import type { CaConfig, Config } from '../../io/config/index.ts';
 import { clusterSecretFile } from '../../io/config/secret-file.ts';
+import { isTokenUri } from '../../io/config/setting/token-uri.ts';
+import { readAnyPrivateKey } from '../../io/files/credentials.ts';
 import { fromPem } from '../../io/files/pem.ts';
 import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import type { Log } from '../../io/log.ts';
@@ -22,6 +24,7 @@ import type { Lineage } from '../ca/lineage.ts';
 import type { CaHistory, KeyCopy } from '../ca/maker.ts';
 import { copyOf } from '../ca/replaced-key.ts';
 import { implausible } from '../host/build-date.ts';
+import { passwordFileOf } from '../signer/password.ts';
 import { MAX_NAME_PART } from '../x509/name.ts';
 import { caAddresses, heirAddresses } from './ca-addresses.ts';
 import { localCopy, sharedCopy } from './ca-copies.ts';
@@ -51,7 +54,7 @@ export async function openAuthorities(
   const facts = await store.meta();
   const files = await readCaFiles(store);
   const authorities = new Map<string, OpenedCa>();
-  let secret = readSecretFile(clusterSecretFile(config))?.secret;
+  let secret = readSecretFile(clusterSecretFile(config), config.ca)?.secret;
   for (const ca of defaultFirst(config.ca)) {
     const keyIds = keyIdsIn(facts.get(FACT + ca.id)) ?? (await forgottenKeyIds(ca, store));
     const lineage = keyIds && { database: databaseName(config.database), keyIds };
@@ -166,12 +169,24 @@ function openOne(
   for (const { message, fix } of authority.doubts(Date.now())) {
     log.warn('ca', message, { id, file: ca.certFile, fix });
   }
+  if (!isTokenUri(ca.keyFile)) warnOfKeyFile(ca, log);
+  return authority;
+}
+
+function warnOfKeyFile(ca: CaConfig, log: Log): void {
+  if (readAnyPrivateKey(ca.keyFile).isEncrypted) return;
+  if (passwordFileOf(ca) !== undefined) {
+    const fix = `akamu ca encrypt --ca ${ca.id}`;
+    log.warn('ca', 'a password is configured, but the key file is not encrypted', {
+      file: ca.keyFile,
+      fix,
+    });
+  }
   if ((statSync(ca.keyFile).mode & 0o077) !== 0) {
     log.warn('ca', 'the key file is readable by other users; chmod it to 600', {
       file: ca.keyFile,
     });
   }
-  return authority;
 }
 
 /** A CA created while the clock is years behind would already have expired. */

@@ -8,6 +8,7 @@ import type { Config, DatabaseConfig } from '../../io/config/index.ts';
 import { logKeyFile } from '../../io/config/log-settings.ts';
 import { clusterSecretFile } from '../../io/config/secret-file.ts';
 import { parseDatabaseUrl } from '../../io/config/setting/address.ts';
+import { isTokenUri } from '../../io/config/setting/token-uri.ts';
 import { seal, unseal } from '../../io/crypto/sealing.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { copyAll, markOf, UNFINISHED } from '../../io/store/copy.ts';
@@ -18,6 +19,7 @@ import {
   writeBackup,
 } from '../../io/store/sql/sqlite-backup.ts';
 import type { Store } from '../../io/store/store.ts';
+import { portableSecretFile } from '../ca/cluster-secret-file.ts';
 import { readIfPresent, settle, writePending } from '../ca/durable-files.ts';
 import { databasePlace, openSnapshot, openStore } from './store.ts';
 
@@ -133,14 +135,19 @@ function filesOf(config: Places): readonly CaFile[] {
     { name: `${id}/root-cert`, path: rootCertFile, mode: PUBLIC },
   ]);
   return [
-    ...files,
+    ...files.filter(({ path }) => !isTokenUri(path)),
     { name: LOG_KEY, path: logKeyFile(config), mode: PRIVATE },
     { name: SECRET, path: clusterSecretFile(config), mode: PRIVATE },
   ];
 }
 
 function sealFiles(config: Places, passphrase: string): Uint8Array {
-  const texts = filesOf(config).map(({ name, path }) => [name, readIfPresent(path)] as const);
+  const texts = filesOf(config).map(({ name, path }) => {
+    return [
+      name,
+      name === SECRET ? portableSecretFile(path, config.ca) : readIfPresent(path),
+    ] as const;
+  });
   const present = texts.filter(([, text]) => text !== undefined);
   const salt = randomBytes(SALT_BYTES);
   const box = seal(keyOf(passphrase, salt), CONTEXT, Buffer.from(JSON.stringify(present)));
@@ -168,7 +175,10 @@ function missingFiles(
   saved: ReadonlyMap<string, string>,
 ): readonly { readonly path: string; readonly content: string; readonly mode: number }[] {
   const wanted = filesOf(config);
-  const stranger = [...saved.keys()].find((name) => !wanted.some((file) => file.name === name));
+  const stranger = [...saved.keys()].find((name) => {
+    // A key that has moved into a token since the backup is not restored.
+    return !wanted.some((file) => file.name.split('/')[0] === name.split('/')[0]);
+  });
   if (stranger !== undefined) {
     const id = stranger.split('/')[0];
     throw new OperatorError(`the backup contains CA "${id}", which is not in the config file`);

@@ -11,6 +11,7 @@ import type { Policy } from '../../core/contract/policy.ts';
 import type { Primitives } from '../../core/contract/primitives.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { GossipOptions } from '../../core/gossip/gossip.ts';
+import type { Unavailable } from '../../core/host/ports.ts';
 import { fromBase64Url, toHex } from '../../core/lib/bytes.ts';
 import { Node } from '../../core/node.ts';
 import type { Result } from '../../core/runtime/result.ts';
@@ -33,6 +34,7 @@ import type { LogCa } from '../issuance-log/log-ca.ts';
 import { withVotes } from '../issuance-log/vote-file.ts';
 import type { PeerView } from '../peer/endpoints.ts';
 import { Notices, say } from '../peer/peer-log.ts';
+import { SignerUnavailable } from '../x509/signer.ts';
 import { type CaFiles, readCaFiles } from './authorities.ts';
 import { buildList } from './crl-source.ts';
 import { loadIdentity } from './identity.ts';
@@ -42,6 +44,7 @@ import type { OwnCertificate } from './own-certificate.ts';
 import { type Authorities, authorityOf } from './policy.ts';
 import { createRotation, type KeyRotation } from './rotation.ts';
 import { SecretRotation } from './secret-rotation.ts';
+import { TokenWatch } from './token-watch.ts';
 
 /** The interface of a running node for operators and jobs. */
 export interface OperatorSide {
@@ -121,12 +124,14 @@ export class Engine {
   /** Set while this node's clock disagrees with its peers'. */
   #clockFault: string | undefined;
   #checks: NodeJS.Timeout | undefined;
+  readonly #tokens: TokenWatch;
   /** The peer URLs, once they have been reconfigured. */
   #peers: readonly string[] | undefined;
 
   constructor(options: EngineOptions, policy: Policy) {
     this.#options = options;
     this.#policy = policy;
+    this.#tokens = new TokenWatch(options.authorities, this.answer, options.log);
   }
 
   /** Opens the database for the first time. Rejects without retrying: an operator is watching. */
@@ -147,14 +152,16 @@ export class Engine {
   /** Undefined when the node is ready, else why it is not. */
   get fault(): string | undefined {
     if (this.#running === undefined) return this.#fault;
-    return this.#isLeaving ? 'stopping' : (this.#clockFault ?? this.#running.node.unready);
+    if (this.#isLeaving) return 'stopping';
+    return this.#clockFault ?? this.#running.node.unready ?? this.#tokens.outage?.fault;
   }
 
   /** Error details from the database or peers. They name hosts, so only operators may see them. */
   get reason(): string | undefined {
     if (this.#running === undefined) return this.#reason;
     const { node, membership } = this.#running;
-    const reasons = node.ready ? [] : [...(membership?.calls.reasons ?? [])];
+    if (node.ready) return this.#tokens.outage?.reason;
+    const reasons = [...(membership?.calls.reasons ?? [])];
     return reasons.length === 0 ? undefined : reasons.map((each) => each.join(': ')).join('\n');
   }
 
@@ -319,13 +326,14 @@ export class Engine {
       issue: async (request) => {
         if (request.ca === LOG_CA && this.issueLogged) return this.issueLogged(request);
         const authority = authorityOf(authorities, request.ca);
-        if (authority !== undefined) return authority.issue(request);
+        if (authority !== undefined) return authority.issue(request).catch(unavailable);
         const detail = `this order's CA "${request.ca}" is no longer configured`;
         return { ok: false, problem: 'serverInternal', detail };
       },
       logKey: () => this.logKey,
       logFailed: (error) => this.logFailed(error),
-      buildCrl: (order) => buildList(store, authorityOf(authorities, order.ca)!, order),
+      buildCrl: (order) =>
+        buildList(store, authorityOf(authorities, order.ca)!, order).catch(unavailable),
       log: (line) => say(log, notices, line),
       audited,
       watch,
@@ -356,6 +364,7 @@ export class Engine {
     this.#judgeClock(calls?.fault);
     void calls?.checkOwnUrl();
     this.#recordOwn();
+    this.#tokens.check();
     const running = this.#running;
     if (running === undefined) return;
     Promise.all([running.store.check(), running.rekey.follow()]).catch((error: unknown) => {
@@ -408,6 +417,11 @@ export class Engine {
       }
     }
   }
+}
+
+function unavailable(error: unknown): Unavailable {
+  if (error instanceof SignerUnavailable) return 'unavailable';
+  throw error;
 }
 
 function withPeers(options: GossipOptions, peers: readonly string[] | undefined): GossipOptions {

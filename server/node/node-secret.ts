@@ -17,6 +17,7 @@ import {
   type SavedSecret,
   writeSecretFile,
 } from '../ca/cluster-secret-file.ts';
+import { type KeySettings, protectionOf } from '../signer/sealed-secret.ts';
 import type { Authorities } from './policy.ts';
 import { databaseName } from './store.ts';
 
@@ -31,8 +32,10 @@ export class NodeSecret {
   #durable: ClusterSecret | undefined;
   #current: ClusterSecret;
   readonly #caKeyIds: readonly string[];
+  readonly #cas: KeySettings;
 
-  constructor(file: string, { secret, caKeyIds }: SavedSecret) {
+  constructor(file: string, { secret, caKeyIds }: SavedSecret, cas: KeySettings = []) {
+    this.#cas = cas;
     this.file = file;
     this.#current = secret;
     this.#caKeyIds = caKeyIds;
@@ -59,15 +62,16 @@ export class NodeSecret {
    */
   save(next?: ClusterSecret): void {
     const own = this.#current.merge(next ?? this.#current);
-    const saved = readSecretFile(this.file);
+    const saved = readSecretFile(this.file, this.#cas);
     // Nodes on one host may share the file, and another may have written a later rotation.
     const secret = saved === undefined ? own : own.merge(saved.secret);
     const caKeyIds = [...new Set([...(saved?.caKeyIds ?? []), ...this.#caKeyIds])];
     const isSame =
       next === undefined &&
       saved?.caKeyIds.length === caKeyIds.length &&
+      saved.protection === protectionOf(this.#cas) &&
       JSON.stringify(saved.secret.encode()) === JSON.stringify(secret.encode());
-    if (!isSame) writeSecretFile(this.file, { secret, caKeyIds });
+    if (!isSame) writeSecretFile(this.file, { secret, caKeyIds }, this.#cas);
     this.#current = own;
     this.#durable = undefined;
   }
@@ -102,14 +106,14 @@ export async function openSecret(
   const file = clusterSecretFile(config);
   // A new node may start from a read-only copy next to its key.
   const target = config.server.clusterSecretFile ?? file;
-  const saved = readSecretFile(file);
+  const saved = readSecretFile(file, config.ca);
   const fingerprint = (await store.meta()).get(FINGERPRINT);
   const cas = defaultFirst(config.ca).map(({ id }) => authorities.get(id)!);
   const caKeyIds = cas.flatMap(({ keyIds }) => [...keyIds]);
   if (saved !== undefined) {
     const isOfThisCa = saved.caKeyIds.some((id) => caKeyIds.includes(id));
     const fits = fingerprint === undefined ? isOfThisCa : saved.secret.includes(fingerprint);
-    if (fits) return new NodeSecret(target, { secret: saved.secret, caKeyIds });
+    if (fits) return new NodeSecret(target, { secret: saved.secret, caKeyIds }, config.ca);
     if (isOfThisCa || saved.secret.generation > 0) throw mismatch(config, file, fingerprint);
   }
   // If the file could never be written, a former default CA may still supply the secret.
@@ -118,7 +122,7 @@ export async function openSecret(
   });
   if (source === undefined) throw mismatch(config, file, fingerprint);
   if (saved !== undefined) setAside(file, saved.secret, log);
-  return new NodeSecret(target, { secret: firstSecret(source.issuer.key), caKeyIds });
+  return new NodeSecret(target, { secret: firstSecret(source.issuer.key), caKeyIds }, config.ca);
 }
 
 /** Keeps the file of a CA that has since been deleted or overwritten, under another name. */

@@ -11,6 +11,7 @@ import { CLOCK_GRACE_MS, parseTime } from '../../core/lib/time.ts';
 import type { CertificateAuthority, OpenedCa } from '../ca/ca.ts';
 import { MAX_ANSWER_MS, type Responder, responderAt } from '../ca/responder.ts';
 import { type RootAuthority, rootAbove } from '../ca/root-responder.ts';
+import type { KeyAccess } from '../signer/password.ts';
 import type { Certificate } from '../x509/certificate.ts';
 import {
   CERT_ID_HASHES,
@@ -41,6 +42,7 @@ export interface OcspOptions {
   readonly validityMs: (ca: string) => number;
   /** The path of a CA's root key, which may not exist. */
   readonly rootKeyFile: (ca: string) => string | undefined;
+  readonly keyAccess?: (ca: string) => KeyAccess | undefined;
   readonly answer: Answerer;
   readonly nowMs: () => number;
 }
@@ -71,6 +73,8 @@ export class OcspResponses {
   #second = 0;
   #signingMs = { kept: 0, once: 0 };
   readonly #responders = new WeakMap<Speaker, Responder>();
+  /** Responders that are being certified, so that concurrent requests share one. */
+  readonly #certifying = new Map<Speaker, Promise<Responder | undefined>>();
   readonly #roots = new WeakMap<OpenedCa, RootAuthority | 'none'>();
 
   constructor(options: OcspOptions) {
@@ -134,25 +138,24 @@ export class OcspResponses {
     const key = fresh && keyOf(ca, fresh);
     const kept = key === undefined ? undefined : this.#kept.get(key);
     if (nonce === undefined && kept !== undefined) return kept;
+    const responder = await this.#responderOf(ca, step.startMs);
+    if (responder === undefined) return 'unauthorized';
     // Over budget, serve the cached response without the nonce (RFC 9654 §2.1 allows that).
     const share = nonce === undefined && fresh !== undefined ? 'kept' : 'once';
     if (!this.#maySign(share, nowMs)) return kept ?? 'tryLater';
     const startedMs = performance.now();
-    try {
-      const responder = await this.#responderOf(ca, step.startMs);
-      if (responder === undefined) return 'unauthorized';
-      if (nonce !== undefined || fresh === undefined) {
-        const content = { responses, producedAtMs: nowMs, nonce };
-        const der = await buildOcspResponse(content, { ...responder, sign: responder.signOnce });
-        return { der, fresh: undefined };
-      }
-      const content = { responses, producedAtMs: fresh.thisUpdateMs };
-      const answer = { der: await buildOcspResponse(content, responder), fresh };
-      this.#keep(key!, answer);
-      return answer;
-    } finally {
-      this.#signingMs[share] += Math.min(performance.now() - startedMs, MAX_SIGNING_MS);
-    }
+    const signing =
+      share === 'kept'
+        ? buildOcspResponse({ responses, producedAtMs: fresh!.thisUpdateMs }, responder)
+        : buildOcspResponse(
+            { responses, producedAtMs: nowMs, nonce },
+            { ...responder, sign: responder.signOnce },
+          );
+    // A key in memory has signed by now, and waiting for a token costs no CPU time.
+    this.#signingMs[share] += Math.min(performance.now() - startedMs, MAX_SIGNING_MS);
+    const answer = { der: await signing, fresh: share === 'kept' ? fresh : undefined };
+    if (share === 'kept') this.#keep(key!, answer);
+    return answer;
   }
 
   #lookUp(ca: string, serial: string): Promise<Standing | 'unknown' | 'tryLater'> {
@@ -182,7 +185,8 @@ export class OcspResponses {
     let known = this.#roots.get(ca);
     if (known === undefined) {
       const file = this.#options.rootKeyFile(ca.id);
-      known = (file === undefined ? undefined : rootAbove(ca, file)) ?? 'none';
+      const access = this.#options.keyAccess?.(ca.id) ?? {};
+      known = (file === undefined ? undefined : rootAbove(ca, file, access)) ?? 'none';
       this.#roots.set(ca, known);
     }
     return known === 'none' ? undefined : known;
@@ -191,9 +195,11 @@ export class OcspResponses {
   async #responderOf(ca: Speaker, nowMs: number): Promise<Responder | undefined> {
     const known = this.#responders.get(ca);
     if (known !== undefined && nowMs < known.untilMs && nowMs >= known.sinceMs) return known;
-    const responder = await ('standings' in ca
-      ? ca.responderAt(nowMs)
-      : responderAt(ca.issuer, ca.limits, nowMs));
+    const certifying =
+      this.#certifying.get(ca) ??
+      ('standings' in ca ? ca.responderAt(nowMs) : responderAt(ca.issuer, ca.limits, nowMs));
+    this.#certifying.set(ca, certifying);
+    const responder = await certifying.finally(() => this.#certifying.delete(ca));
     if (responder !== undefined) this.#responders.set(ca, responder);
     return responder;
   }
@@ -208,6 +214,8 @@ export class OcspResponses {
   }
 
   #keep(key: string, answer: OcspAnswer): void {
+    // Concurrent requests may have signed the same response.
+    if (this.#kept.has(key)) return;
     this.#kept.set(key, answer);
     this.#bytes += answer.der.length;
     for (const [oldest, { der }] of this.#kept) {

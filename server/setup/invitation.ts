@@ -12,8 +12,10 @@ import type { LoadedConfig } from '../../io/config/index.ts';
 import { LOG_KEY_HERE, placesHere, SECRET_HERE } from '../../io/config/joined.ts';
 import { logKeyFile } from '../../io/config/log-settings.ts';
 import { clusterSecretFile } from '../../io/config/secret-file.ts';
+import { isTokenUri } from '../../io/config/setting/token-uri.ts';
 import { readFileBytes } from '../../io/files/operator-file.ts';
 import { OperatorError } from '../../io/operator-error.ts';
+import { portableSecretFile } from '../ca/cluster-secret-file.ts';
 import { caPaths } from '../ca/config.ts';
 import { loadIfPresent } from '../ca/files.ts';
 import type { Invitation } from './bundle.ts';
@@ -55,14 +57,16 @@ export function invitationContent(loaded: LoadedConfig): Pick<Invitation, 'setti
       );
     }
     const { key, cert, root } = placesHere(ca);
-    setAt(table, ['ca', index, 'key_file'], carry(ca.keyFile, key));
+    // The new node needs its own access to the token.
+    if (!isTokenUri(ca.keyFile)) setAt(table, ['ca', index, 'key_file'], carry(ca.keyFile, key));
     setAt(table, ['ca', index, 'cert_file'], carry(ca.certFile, cert));
     setAt(table, ['ca', index, 'root_key_file'], undefined);
     setAt(table, ['ca', index, 'root_cert_file'], undefined);
     if (existsSync(ca.rootCertFile)) carry(ca.rootCertFile, root);
   }
   const secret = clusterSecretFile(config);
-  if (existsSync(secret)) carry(secret, SECRET_HERE);
+  const content = portableSecretFile(secret, config.ca);
+  if (content !== undefined) files.push({ path: SECRET_HERE, content: btoa(content) });
   const logKey = logKeyFile(config);
   if (config.mtc.enabled || existsSync(logKey)) carry(logKey, LOG_KEY_HERE);
   for (const path of OF_THIS_NODE) setAt(table, path, undefined);

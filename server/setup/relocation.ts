@@ -94,7 +94,8 @@ function withCompanions({ path, use }: FileSetting, file: string): readonly stri
   if (use !== 'state') return [file];
   // After a crash, the write-ahead log holds the latest commits.
   if (path[0] === 'database') return [file, `${file}-wal`];
-  if (path.at(-1) !== 'key_file') return [file];
+  // With a key in a token, they are next to the certificate.
+  if (path.at(-1) !== 'key_file' && path.at(-1) !== 'cert_file') return [file];
   const folder = dirname(file);
   return [file, join(folder, SECRET_FILE_NAME), join(folder, 'log-key.pem'), votesFile(folder)];
 }

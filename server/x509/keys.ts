@@ -19,7 +19,7 @@ import {
 import { type PublicKey, readPublicKey } from './public-key.ts';
 import { attempt, demand, refuse } from './refusal.ts';
 import { readSignatureAlgorithm, signatureAlgorithmOf } from './signature-algorithm.ts';
-import { type Signer, verifierOf } from './signer.ts';
+import { type Signer, type Verifier, verifierOf } from './signer.ts';
 
 export { deriveSecret } from './signer.ts';
 
@@ -61,10 +61,15 @@ export function isInMemory(key: Signer): key is CaKey {
   return 'toPem' in key;
 }
 
+/** Throws Refusal if a CA cannot have this public key. */
+export function publicHalfOf(key: KeyObject): Verifier {
+  const type = typeOf(key);
+  const spki = key.export({ type: 'spki', format: 'der' });
+  return verifierOf(type, demand(readPublicKey(new Uint8Array(spki))));
+}
+
 function nodeCaKey(privateKey: KeyObject): CaKey {
-  const type = typeOf(privateKey);
-  const spki = createPublicKey(privateKey).export({ type: 'spki', format: 'der' });
-  const publicKey = demand(readPublicKey(new Uint8Array(spki)));
+  const { type, publicKey } = publicHalfOf(createPublicKey(privateKey));
   const hash = readSignatureAlgorithm(signatureAlgorithmOf(publicKey.kind).der, 'it').hash;
   return caKey(type, publicKey, {
     sign: (message) => sign(hash, message, privateKey),

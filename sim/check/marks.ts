@@ -83,6 +83,8 @@ export const MARKS = {
   'a validation failed': 'an order becomes invalid',
   'a validation stalled': 'a challenge stays in processing for long',
   'a certificate had to wait for name servers': 'its lease may be over before it is there',
+  'an order waited for a signer': 'it must stay processing, and be signed later or elsewhere',
+  'the last CRL was served without a signer': 'it may lack a revocation, but only for that long',
   'a name server gave a stale answer': 'a right client is refused',
   'work was taken up after a start': 'a probe or issuance that a crash interrupted',
   'an order was issued': 'without it nothing else is worth much',

@@ -50,6 +50,7 @@ import { rollover } from './rollover.ts';
 import { rules } from './rules.ts';
 import { selfRepair } from './self-repair.ts';
 import { sessions } from './sessions.ts';
+import { signerOutages } from './signer-outages.ts';
 import { storms } from './storms.ts';
 import { succession } from './succession.ts';
 import { takeovers } from './takeovers.ts';
@@ -99,6 +100,7 @@ export const CHECKERS: readonly CheckerFactory[] = [
   wrongClock,
   cutOffByClock,
   rollover,
+  signerOutages,
   recalls,
   notifications,
   digests,

@@ -2,7 +2,8 @@
 // CRL lists every revocation that was durable when it was requested. An acknowledged revocation is
 // in every later CRL from the node that wrote it (for a forwarded request, the target node).
 // Detects: CRLs built too early, repeated numbers, stale CRLs. Misses: real DER CRLs, and the CRL
-// of the log's CA. Allows: replaced disks.
+// of the log's CA. Allows: replaced disks, and an older CRL between a failed signature and the
+// next signed CRL.
 
 import { serialAt } from '../../core/issuance-log/rows.ts';
 import { fromBase64Url } from '../../core/lib/bytes.ts';
@@ -25,6 +26,9 @@ interface AtNode {
   readonly ordered: Map<string, number>;
   /** Serials whose revocation it acknowledged, in order. */
   readonly acknowledged: Set<string>;
+  /** Set when a signature fails: the CAs that have had a CRL signed since. */
+  recovered?: ReadonlySet<string>;
+  failures: number;
 }
 
 /**
@@ -33,7 +37,7 @@ interface AtNode {
  */
 type Awaited = { readonly acknowledged: Set<string> } & (
   | { readonly serial: string }
-  | { readonly count: number }
+  | { readonly count: number; readonly recovered: AtNode['recovered']; readonly failures: number }
 );
 
 export function crl(): Checker {
@@ -71,6 +75,7 @@ export function crl(): Checker {
         case 'visible':
           return orders(at(observation.node), creators, observation, world);
         case 'step':
+          followSigner(at(observation.node), observation);
           return isBuilt(at(observation.node), observation, world);
         case 'call':
           asks(at(observation.node), awaited, observation);
@@ -90,6 +95,7 @@ function nothingKnown(): AtNode {
     revoked: new Set(),
     ordered: new Map(),
     acknowledged: new Set(),
+    failures: 0,
   };
 }
 
@@ -131,6 +137,15 @@ function orders(
   };
 }
 
+function followSigner(node: AtNode, { input }: Observed<'step'>): void {
+  if (input.kind === 'unsigned' || input.kind === 'crl-unsigned') {
+    node.failures++;
+    node.recovered = new Set();
+  } else if (input.kind === 'crl-built' && node.recovered !== undefined) {
+    node.recovered = new Set([...node.recovered, input.ca]);
+  }
+}
+
 function isBuilt(
   { revoked, ordered }: AtNode,
   { node, input }: Observed<'step'>,
@@ -146,12 +161,13 @@ function isBuilt(
 }
 
 function asks(
-  { acknowledged }: AtNode,
+  { acknowledged, recovered, failures }: AtNode,
   awaited: Map<number, Awaited>,
   { call, web }: Observed<'call'>,
 ): void {
   const { route, payload } = factsOf(web);
-  if (route === 'crl') awaited.set(call, { acknowledged, count: acknowledged.size });
+  if (route === 'crl')
+    awaited.set(call, { acknowledged, count: acknowledged.size, recovered, failures });
   if (route !== 'revoke-cert') return;
   const der = fromBase64Url(String(payload?.['certificate']));
   const serial = der && serialIn(der);
@@ -178,7 +194,8 @@ function tells(
   const { body } = response;
   const listed = typeof body === 'string' ? undefined : readCrl(body);
   if (response.status !== 200 || listed === undefined) return undefined;
-  const { acknowledged } = at(node);
+  const { acknowledged, failures } = at(node);
+  if (failures > waits.failures || waits.recovered?.has(listed.ca) === false) return undefined;
   // The disk was replaced in the meantime, so earlier acknowledgements no longer apply.
   if (waits.acknowledged !== acknowledged) return undefined;
   return missing(acknowledged, waits.count, listed, node, 'the list it shows', world);

@@ -47,9 +47,11 @@ function take(open: Open, input: Input, atUs: number): void {
     case 'validated':
       open.delete(`probe ${input.authorization}`);
       return;
+    case 'crl-unsigned':
     case 'crl-built':
       open.delete(`list ${input.ca} ${input.number}`);
       return;
+    case 'unsigned':
     case 'issued':
       open.delete(`issuance ${input.order}`);
   }

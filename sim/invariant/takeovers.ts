@@ -7,7 +7,8 @@
 // leases, which are taken over only on demand; leases first seen while the watch list is full, or
 // after the rescan that follows.
 // Allows: waiting for loads or for earlier batches of takeovers; an order for an issuance log that
-// this node does not run; exhausted epochs; nodes that are Byzantine or removed.
+// this node does not run; orders shortly after its signer failed; exhausted epochs; nodes that are
+// Byzantine or removed.
 
 import { LOG_CA } from '../../core/contract/log.ts';
 import type { Policy } from '../../core/contract/policy.ts';
@@ -26,6 +27,8 @@ const PROMISE = 'work is taken over once its lease has expired';
 const RELEASED_STEP_MS = 1000;
 /** The pause between two batches of takeovers. */
 const BATCH_PAUSE_MS = 100;
+/** The longest time for which a node takes no orders after its signer has failed. */
+const SIGNER_BACKOFF_MS = 16_000;
 
 /** One version of the lease on active work. */
 interface Watched {
@@ -46,6 +49,7 @@ interface Watcher {
   /** The peers that it has heard from, which are all that can rank before it. */
   readonly peers: Set<string>;
   policy: Policy;
+  backoffEndMonoMs: number;
   hasOverflowed: boolean;
   /** It has scanned its disk after an overflow, so the contents of its watch list are unknown. */
   hasRescanned: boolean;
@@ -62,6 +66,7 @@ function start({ node, disk }: Observed<'start'>, world: WorldView): Watcher {
     loads: new Set(),
     peers: new Set(),
     policy: world.nodes[node]!.policy,
+    backoffEndMonoMs: Number.NEGATIVE_INFINITY,
     hasOverflowed: false,
     hasRescanned: false,
   };
@@ -76,7 +81,8 @@ function step(watcher: Watcher, seen: Observed<'step'>, world: WorldView): Findi
   follow(watcher, seen, world);
   if (input.kind !== 'tick' && input.kind !== 'loaded') return undefined;
   for (const [key, watched] of watcher.work) {
-    if (lacksLog(watcher.policy, watched.record, now.wallMs)) {
+    const lacksSigner = watched.record.kind === 'order' && now.monoMs < watcher.backoffEndMonoMs;
+    if (lacksSigner || lacksLog(watcher.policy, watched.record, now.wallMs)) {
       // The node tries again after every step.
       watched.nextMonoMs = now.monoMs + stepMs(world);
       watched.batchesLeft = undefined;
@@ -102,6 +108,9 @@ function follow(
   if ('from' in input && typeof input.from === 'string') watcher.peers.add(input.from);
   if (input.kind === 'loaded') watcher.loads.delete(input.load);
   if (input.kind === 'configure') watcher.policy = input.policy;
+  if (input.kind === 'unsigned' || input.kind === 'crl-unsigned') {
+    watcher.backoffEndMonoMs = now.monoMs + SIGNER_BACKOFF_MS;
+  }
   for (const effect of effects) {
     if (effect.kind === 'load') {
       watcher.loads.add(effect.load);

@@ -4,6 +4,7 @@
 import type { IssuedCertificate } from '../../core/contract/issuance.ts';
 import type { Record } from '../../core/crdt/record.ts';
 import { fromBase64, fromUtf8, toBase64, toUtf8 } from '../../core/lib/bytes.ts';
+import { registerMember } from '../../core/object/records.ts';
 import type { CrlEntry } from '../../core/revocation/crl-entries.ts';
 import { originOf } from '../check/explanation.ts';
 import type { Build, Machine } from '../world/machine.ts';
@@ -101,6 +102,32 @@ export const ISSUING: readonly Mutant[] = [
     catchers: ['liveness: clients'],
     seeds: 1,
     build: swallows('issued', 5),
+  },
+  {
+    name: 'an unavailable signer fails the order',
+    what: 'a signature that cannot be made right now counts as a failed issuance',
+    catchers: ['signer-outages'],
+    seeds: 2,
+    options: { signerFailPpm: 500_000 },
+    build: onInput((input, { machine }) => {
+      const order = input.kind === 'unsigned' ? machine.disk.get('order', input.order) : undefined;
+      if (order === undefined) return input;
+      const result = { ok: false, problem: 'serverInternal', detail: 'no signer' } as const;
+      return {
+        kind: 'issued',
+        order: order.id,
+        csr: String(registerMember(order, 'csr', 'csr')),
+        result,
+      };
+    }),
+  },
+  {
+    name: 'an order that could not be signed is forgotten',
+    what: 'a single node does not retry once its signer is back',
+    catchers: ['liveness: clients'],
+    seeds: 2,
+    options: { nodes: 1, signerFailPpm: 500_000 },
+    build: swallows('unsigned', 1),
   },
   {
     name: 'the result of a probe is ignored',
@@ -213,7 +240,7 @@ function ownMachines(
   };
 }
 
-function swallows(kind: 'issued' | 'validated', each: number): Damage {
+function swallows(kind: 'issued' | 'unsigned' | 'validated', each: number): Damage {
   return (sound) => {
     const isLost = everyNth(each);
     return onInput((input) => (input.kind === kind && isLost() ? undefined : input))(sound);

@@ -106,6 +106,13 @@ export const OPTIONS = {
     swarm: [0, 0, 20_000, 200_000],
     about: 'Chance that a validation attempt or CAA lookup fails.',
   },
+  signerFailPpm: {
+    min: 0,
+    max: 1_000_000,
+    default: 0,
+    swarm: [0, 0, 0, 300_000],
+    about: "Share of the time in which a node's signer is unavailable. It is also slow.",
+  },
 
   cacheRecords: {
     default: 16_384,

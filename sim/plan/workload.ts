@@ -12,6 +12,7 @@ const UNSUPPORTED = {
     'grants',
     'rules',
     'serverFailPpm',
+    'signerFailPpm',
     'removals',
     'rotationsPerHour',
     'older',

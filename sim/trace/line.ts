@@ -155,8 +155,11 @@ export function inputText(input: Input): string {
     }
     case 'issued':
       return `issued ${input.order} ${input.result.ok ? 'ok' : input.result.problem}`;
+    case 'unsigned':
+      return `unsigned ${input.order}`;
+    case 'crl-unsigned':
     case 'crl-built':
-      return `crl-built ${input.ca} ${input.number}`;
+      return `${input.kind} ${input.ca} ${input.number}`;
     case 'sync-request':
     case 'sync-response':
       return `${labelOf(input.kind)} by ${input.from}`;

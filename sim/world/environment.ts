@@ -13,7 +13,7 @@ import type { Draws } from '../lib/prng.ts';
 import type { Queue } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
 import type { Network } from './network.ts';
-import type { Observation } from './observation.ts';
+import type { Observation, Phase } from './observation.ts';
 import type { Internet } from './world.ts';
 
 export type SimNode = Runtime<Akamu, Command>;
@@ -23,6 +23,7 @@ export interface Environment {
   readonly draws: Draws;
   readonly options: Options;
   readonly network: Network;
+  readonly phase: Phase;
   readonly build: { issue(request: IssueRequest, node: number): IssueAnswer };
   /** The modules of each node; undefined for Akamu's. */
   readonly modules: Registry<Akamu> | undefined;

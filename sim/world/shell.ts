@@ -15,6 +15,7 @@ import type { StartTimer } from '../../core/runtime/exchanges.ts';
 import type { Boundary, StateMachine } from '../../core/runtime/executor.ts';
 import type { Result } from '../../core/runtime/result.ts';
 import { MS, type NodeClock } from '../lib/clock.ts';
+import type { Release } from '../release/description.ts';
 import { Alarm } from './alarm.ts';
 import { Connections } from './connections.ts';
 import type { Environment } from './environment.ts';
@@ -23,6 +24,7 @@ import { type Message, overTheWire } from './message.ts';
 import { changesOf, type NodeKeys } from './node-keys.ts';
 import { Peers } from './peers.ts';
 import { ROLLOVER_CHECK_MS } from './rollover.ts';
+import { signingOf } from './signer.ts';
 import { type Hardware, Storage } from './storage.ts';
 
 /** The duration of one turn of the event loop. */
@@ -35,6 +37,8 @@ export interface Platform extends Hardware {
   readonly boot: number;
   readonly clock: NodeClock;
   readonly descriptor: NodeDescriptor;
+  /** Undefined for the current code. */
+  readonly release: Release | undefined;
   keys: NodeKeys;
   now(): Now;
   /** Reloads the policy if another CA should issue now. */
@@ -197,10 +201,17 @@ export class Process {
           this.whenAwake(() => done(refusal ?? { ok: true }));
         });
       },
-      issue: (request, done) => done(env.build.issue(request, index)),
+      issue: (request, done) => {
+        const signing = signingOf(env, machine, request.ca);
+        const finish = (): void =>
+          done(signing?.fails ? 'unavailable' : env.build.issue(request, index));
+        if (signing === undefined) finish();
+        else this.#later(signing.afterUs, finish);
+      },
       buildCrl: (order, done) => {
         const built = env.buildCrl(index, order);
-        this.#later(CRL_US, () => done(built));
+        const { afterUs = 0, fails } = signingOf(env, machine, order.ca) ?? {};
+        this.#later(CRL_US + afterUs, () => done(fails ? 'unavailable' : built));
       },
       signLog,
       logFailed: (error) => {

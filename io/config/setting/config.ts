@@ -87,7 +87,10 @@ export interface DatabaseConfig {
 export interface CaConfig {
   readonly id: string;
   readonly isDefault: boolean;
+  /** A path or a PKCS#11 URI, like `rootKeyFile`. */
   readonly keyFile: string;
+  readonly keyPasswordFile: string | undefined;
+  readonly requireEncryptedKey: boolean;
   readonly certFile: string;
   readonly rootKeyFile: string;
   readonly rootCertFile: string;

@@ -12,6 +12,7 @@ import {
   parseSyslogAddress,
 } from './address.ts';
 import { readDatabaseUrl } from './database-url.ts';
+import { isTokenUri, parseTokenUri } from './token-uri.ts';
 
 /** What is wrong, and what to write instead. */
 export interface Complaint {
@@ -23,6 +24,7 @@ export type FormatName =
   | 'text'
   | 'password'
   | 'path'
+  | 'key-location'
   | 'operator-name'
   | 'listen-address'
   | 'base-url'
@@ -73,6 +75,7 @@ const FORMATS: Readonly<Record<FormatName, Check>> = {
   text: plain(200),
   password: plain(4096),
   path,
+  'key-location': keyLocation,
   'operator-name': plain(64),
   'listen-address': listenAddress,
   'base-url': baseUrl,
@@ -185,6 +188,12 @@ function plain(maxLength: number): Check {
   };
 }
 
+function keyLocation(text: string): Complaint | undefined {
+  if (!isTokenUri(text)) return path(text);
+  const uri = parseTokenUri(text);
+  return plain(4096)(text) ?? ('message' in uri ? uri : undefined);
+}
+
 function path(text: string): Complaint | undefined {
   return plain(4096)(text) ?? spelling(text);
 }
@@ -194,6 +203,12 @@ function path(text: string): Complaint | undefined {
  * `before` is the text that precedes the path in the setting.
  */
 function spelling(text: string, before: string = ''): Complaint | undefined {
+  if (isTokenUri(text)) {
+    return {
+      message: 'is a PKCS#11 URI, which only the keys of a [[ca]] support',
+      fix: 'use a file',
+    };
+  }
   if (/^file:/i.test(text)) {
     const plainPath = text.replace(/^file:(?:\/\/(?:localhost)?(?=\/))?/i, '');
     return { message: 'is a URL, not a path', fix: `use "${before}${plainPath}"` };

@@ -21,12 +21,28 @@ export const CA: Keys<CaConfig> = {
   },
   key_file: {
     type: 'text',
-    format: 'path',
+    format: 'key-location',
     default: 'data/ca/key.pem',
     doc:
-      'Private key of the intermediate CA, which signs certificates. If neither key_file nor ' +
-      'cert_file exists, Akamu creates both.',
+      'Private key of the intermediate CA, which signs certificates: a file, or a pkcs11: URI ' +
+      'for a key in an HSM. If neither the key nor cert_file exists, Akamu creates both.',
     breaks: 'All nodes need the same key, because they also use it to authenticate each other.',
+  },
+  key_password_file: {
+    type: 'text',
+    format: 'path',
+    optional: true,
+    example: '/run/secrets/ca-key-password',
+    doc:
+      'File with the password of the key files and the cluster secret. New keys are encrypted ' +
+      'with it; for existing ones, run `akamu ca encrypt`. Default: the systemd credential ' +
+      'akamu-key-password, if there is one.',
+    breaks: 'An encrypted key is lost if its password is.',
+  },
+  require_encrypted_key: {
+    type: 'flag',
+    default: false,
+    doc: 'Refuse to read or create an unencrypted key file for this CA.',
   },
   cert_file: {
     type: 'text',
@@ -39,7 +55,7 @@ export const CA: Keys<CaConfig> = {
   },
   root_key_file: {
     type: 'text',
-    format: 'path',
+    format: 'key-location',
     derived: 'root-key.pem next to key_file',
     example: 'data/ca/root-key.pem',
     doc:

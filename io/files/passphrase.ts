@@ -1,8 +1,8 @@
-// Passphrases that protect CA keys in a backup or an invitation.
+// Passphrases that protect CA keys in a key file, a backup or an invitation.
 // Invariant: a passphrase comes from a file or a prompt, never from the command line.
 
-import { readTextFile } from '../../io/files/operator-file.ts';
-import { OperatorError } from '../../io/operator-error.ts';
+import { OperatorError } from '../operator-error.ts';
+import { readTextFile } from './operator-file.ts';
 
 /** A stolen file can be attacked offline. Reading accepts any length, for older backups. */
 const MIN_PASSPHRASE_LENGTH = 12;

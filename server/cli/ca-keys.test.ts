@@ -1,0 +1,93 @@
+// `akamu ca encrypt`, and `akamu init` with a password. `akamu ca token` is tested in server/signer.
+
+import { mkdtempSync, readFileSync, renameSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { firstSecret, readSecretFile, writeSecretFile } from '../ca/cluster-secret-file.ts';
+import { caPaths } from '../ca/config.ts';
+import { loadIfPresent } from '../ca/files.ts';
+import { keyFileText, loadKeyFile } from '../signer/key-file.ts';
+import { runCommand } from './testing/command.ts';
+import { configAt, createCas, enter, filesIn, put } from './testing/node-directory.ts';
+
+const home = process.cwd();
+const directory = mkdtempSync(join(tmpdir(), 'akamu-ca-keys-'));
+const SECRET = 'data/ca/cluster-secret.pem';
+const PROTECTED = '[[ca]]\nkey_password_file = "password"\nrequire_encrypted_key = true\n';
+
+const issuingKey = () => loadIfPresent(caPaths(configAt().ca[0]!))!.issuer.key;
+const plainSecretsIn = (folder: string): string[] => {
+  const files = Object.entries(filesIn(folder));
+  return files.filter(([, text]) => /BEGIN (PRIVATE KEY|AKAMU)/.test(text)).map(([name]) => name);
+};
+
+test('encrypt protects both keys and the cluster secret, and changes the password', async () => {
+  enter(join(directory, 'encrypt'), { 'akamu.toml': '', password: 'the first password' });
+  createCas();
+  const secret = firstSecret(issuingKey());
+  writeSecretFile(SECRET, { secret, caKeyIds: [] });
+  renameSync('data/ca/root-key.pem', 'data/linked.pem');
+  symlinkSync('../linked.pem', 'data/ca/root-key.pem');
+  assert.match((await runCommand(['ca', 'encrypt'])).err, 'has no password; set key_password_file');
+  put({ 'akamu.toml': PROTECTED });
+  assert.match((await runCommand(['config', 'check'])).err, 'akamu ca encrypt');
+  const first = await runCommand(['ca', 'encrypt']);
+  assert.is(first.code, 0, first.err);
+  assert.equal(plainSecretsIn('data'), []);
+  assert.is(statSync('data/ca/key.pem').mode & 0o777, 0o600);
+
+  put({ old: 'the first password', password: 'the second password' });
+  const before = filesIn('data');
+  assert.match((await runCommand(['ca', 'encrypt'])).err, 'cannot be decrypted');
+  assert.equal(filesIn('data'), before);
+  assert.is((await runCommand(['ca', 'encrypt', '--old-password-file', 'old'])).code, 0);
+  assert.is(firstSecret(issuingKey()).fingerprint, secret.fingerprint);
+  assert.is(readSecretFile(SECRET, configAt().ca)!.secret.fingerprint, secret.fingerprint);
+});
+
+test('a key that shares its file with the certificate stays encrypted after a renewal', async () => {
+  enter(join(directory, 'shared'), { 'akamu.toml': '', password: 'the first password' });
+  createCas();
+  const both = ['key', 'cert'].map((name) => readFileSync(`data/ca/${name}.pem`, 'utf8')).join('');
+  const files = 'key_file = "data/ca/key.pem"\ncert_file = "data/ca/key.pem"\n';
+  const admin = `[admin]\nlisten_addr = "unix:${directory}/none.sock"\n`;
+  put({ 'data/ca/key.pem': both, 'akamu.toml': PROTECTED + files + admin });
+  for (const command of ['encrypt', 'renew']) {
+    const { code, err } = await runCommand(['ca', command]);
+    assert.is(code, 0, err);
+    assert.equal(plainSecretsIn('data'), []);
+  }
+  assert.is(issuingKey().type, 'ec:P-256');
+});
+
+test('a root key can have a password of its own, and `ca csr` encrypts a new key', async () => {
+  const admin = `[admin]\nlisten_addr = "unix:${directory}/none.sock"\n`;
+  enter(join(directory, 'root'), { 'akamu.toml': admin, password: 'the first password' });
+  createCas();
+  const rootKey = loadKeyFile('data/ca/root-key.pem', {});
+  put({ 'data/ca/root-key.pem': keyFileText(rootKey, { keyPasswordFile: 'password' }) });
+  assert.match((await runCommand(['ca', 'renew'])).err, 'is encrypted');
+  assert.is((await runCommand(['ca', 'renew', '--root-password-file', 'password'])).code, 0);
+  enter(join(directory, 'csr'), { 'akamu.toml': PROTECTED, password: 'the first password' });
+  assert.is((await runCommand(['ca', 'csr'])).code, 0);
+  assert.match(readFileSync('data/ca/key.pem', 'utf8'), 'BEGIN ENCRYPTED PRIVATE KEY');
+});
+
+test('init generates a password, and the first start writes no plain key', async () => {
+  enter(join(directory, 'init'));
+  const init = await runCommand(['init', '--host', 'localhost', '--key-password-file', 'password']);
+  assert.match(init.err, 'wrote a new password to password');
+  assert.is(statSync('password').mode & 0o777, 0o600);
+  assert.ok(configAt().ca[0]!.requireEncryptedKey);
+  createCas();
+  assert.equal(plainSecretsIn('data'), []);
+});
+
+test.after(() => {
+  process.chdir(home);
+  rmSync(directory, { recursive: true });
+});
+
+test.run();

@@ -1,0 +1,139 @@
+// `akamu ca encrypt` and `akamu ca token`: protect the keys of an existing CA on this host.
+// Invariant: everything is opened before anything is changed, and a key file is never deleted.
+
+import { randomBytes } from 'node:crypto';
+import { existsSync, realpathSync } from 'node:fs';
+import { equalBytes } from '../../core/lib/bytes.ts';
+import { clusterSecretFile } from '../../io/config/secret-file.ts';
+import { isTokenUri } from '../../io/config/setting/token-uri.ts';
+import { readCertificates } from '../../io/files/credentials.ts';
+import { FileError } from '../../io/files/operator-file.ts';
+import { OperatorError } from '../../io/operator-error.ts';
+import { shellWord } from '../../io/printable.ts';
+import { issuerOf, readCertFile } from '../ca/checks.ts';
+import { readSecretFile, writeSecretFile } from '../ca/cluster-secret-file.ts';
+import { caPaths } from '../ca/config.ts';
+import { replaceFile } from '../ca/durable-files.ts';
+import { about, keyName } from '../signer/about.ts';
+import { keyFileText, loadKeyFile } from '../signer/key-file.ts';
+import { type KeyAccess, passwordFileOf, SET_PASSWORD } from '../signer/password.ts';
+import { importTokenKey, openTokenKey } from '../signer/token-key.ts';
+import type { CaKey } from '../x509/keys.ts';
+import { withCa } from './ca-session.ts';
+import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
+
+export function encryptKeys(values: OptionValues, context: Context): Promise<ExitCode> {
+  return withCa('akamu ca encrypt', values, context, async ({ config, ca }) => {
+    if (passwordFileOf(ca) === undefined) {
+      throw new OperatorError(`CA ${ca.id} has no password; ${SET_PASSWORD}`);
+    }
+    // The new password is tried too, so that an interrupted run can be repeated.
+    const oldFile = textOption(values, 'old-password-file');
+    const old = oldFile === undefined ? [] : [{ ...ca, keyPasswordFile: oldFile }];
+    const files = [ca.keyFile, caPaths(ca).rootKey].filter(
+      (file) => !isTokenUri(file) && existsSync(file),
+    );
+    if (files.length === 0) {
+      throw new OperatorError(
+        `CA ${ca.id} has no key file here; a new one is encrypted when it is created`,
+      );
+    }
+    const texts = files.map(
+      (file) => keyFileText(loadWithAny(file, [...old, ca]), ca) + certificatesIn(file),
+    );
+    const secretFile = clusterSecretFile(config);
+    const secret = readSecretFile(secretFile, [...old, ...config.ca]);
+    for (const [index, file] of files.entries()) {
+      // Replacing a symbolic link would leave the unencrypted key behind.
+      write(file, () => replaceFile(realpathSync(file), texts[index]!));
+      context.print(`encrypted ${file}\n`);
+    }
+    if (secret !== undefined) {
+      write(secretFile, () => writeSecretFile(secretFile, secret, config.ca));
+      context.print(`encrypted ${secretFile}\n`);
+    }
+    context.tell('next: restart this node, and delete older copies of these files\n');
+  });
+}
+
+export async function prepareToken(values: OptionValues, context: Context): Promise<ExitCode> {
+  const file = textOption(values, 'import');
+  if ((file === undefined) !== values.has('adopt')) {
+    context.tell('akamu ca token: use either --import FILE or --adopt\n');
+    return EXIT.usage;
+  }
+  return withCa('akamu ca token', values, context, async ({ ca }) => {
+    const paths = caPaths(ca);
+    const isRoot = values.has('root');
+    const [uri, certFile] = isRoot ? [paths.rootKey, paths.rootCert] : [paths.key, paths.cert];
+    if (!isTokenUri(uri)) {
+      const setting = isRoot ? 'root_key_file' : 'key_file';
+      throw new OperatorError(`${setting} of CA ${ca.id} is a file; set it to a pkcs11: URI first`);
+    }
+    if (file === undefined) {
+      about(uri, () => adopt(uri));
+      context.print(`prepared ${keyName(uri)}\n`);
+      return;
+    }
+    const key = loadWithAny(file, [ca]);
+    const certificates = readCertFile('certificate file', certFile)?.certificates;
+    if (certificates !== undefined) issuerOf(key, certificates, file, certFile);
+    about(uri, () => copyInto(uri, key));
+    context.print(`copied ${file} to ${keyName(uri)}\n`);
+    context.tell(
+      `next: ${isRoot ? '' : 'restart this node, then '}move ${shellWord(file)} off this host\n`,
+    );
+  });
+}
+
+function adopt(uri: string): void {
+  const key = openTokenKey(uri);
+  if (key === undefined)
+    throw new OperatorError('the token has no such key; check object= and id=');
+  key.sign(randomBytes(32));
+  key.keepSeed(randomBytes(32));
+}
+
+function copyInto(uri: string, key: CaKey): void {
+  const copy = openTokenKey(uri) ?? importTokenKey(uri, key);
+  if (!equalBytes(copy.publicKey.spki, key.publicKey.spki)) {
+    throw new OperatorError(
+      'the token has a different key with this name; change object= in the URI',
+    );
+  }
+  copy.sign(randomBytes(32));
+  if (equalBytes(copy.keepSeed(key.seed()), key.seed())) return;
+  throw new OperatorError(
+    'this key was prepared with --adopt, which does not fit its key file; delete its data ' +
+      'object "akamu seed ..." from the token, and try again',
+  );
+}
+
+/** Reads a key file, plain or encrypted, with the first password that fits. */
+function loadWithAny(file: string, [first, ...others]: readonly KeyAccess[]): CaKey {
+  try {
+    return loadKeyFile(file, { ...first, requireEncryptedKey: false });
+  } catch (error) {
+    if (others.length === 0 || !(error instanceof FileError)) throw error;
+    return loadWithAny(file, others);
+  }
+}
+
+/** A key may share its file with certificates. */
+function certificatesIn(file: string): string {
+  try {
+    return readCertificates(file);
+  } catch (error) {
+    if (error instanceof FileError && error.code === undefined) return '';
+    throw error;
+  }
+}
+
+function write(file: string, action: () => void): void {
+  try {
+    action();
+  } catch (error) {
+    const fix = 'run this as a user who may write to its directory';
+    throw new OperatorError(`cannot replace ${file} (${(error as Error).message}); ${fix}`);
+  }
+}

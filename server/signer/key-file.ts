@@ -1,0 +1,69 @@
+// Reads and writes CA key files, plain or encrypted.
+// Invariant: where a password is configured, a key is never written unencrypted.
+
+import { createPrivateKey } from 'node:crypto';
+import { isDer } from '../../io/crypto/der-reader.ts';
+import { decryptWithPassword, encryptWithPassword } from '../../io/crypto/pbes2.ts';
+import { readAnyPrivateKey } from '../../io/files/credentials.ts';
+import { FileError } from '../../io/files/operator-file.ts';
+import { requireLength } from '../../io/files/passphrase.ts';
+import { fromPem, toPem } from '../../io/files/pem.ts';
+import { OperatorError } from '../../io/operator-error.ts';
+import { type CaKey, readCaKey } from '../x509/keys.ts';
+import { about } from './about.ts';
+import { type KeyAccess, passwordFileOf, readPassword, SET_PASSWORD } from './password.ts';
+
+const ENCRYPTED = 'ENCRYPTED PRIVATE KEY';
+
+/** Throws an OperatorError; a FileError if the problem is the key file itself. */
+export function loadKeyFile(file: string, access: KeyAccess): CaKey {
+  const { pem, isEncrypted } = readAnyPrivateKey(file);
+  if (!isEncrypted && access.requireEncryptedKey) {
+    const complaint = 'is not encrypted, but require_encrypted_key is set';
+    throw new FileError(file, complaint, 'run: akamu ca encrypt');
+  }
+  const reading = readCaKey(isEncrypted ? decrypt(file, pem, access) : pem);
+  if (reading.ok) return reading.value;
+  throw new OperatorError(`${file}: ${reading.reason}`);
+}
+
+/** The content of a key file: PKCS#8, encrypted if there is a password. */
+export function keyFileText(key: CaKey, access: KeyAccess): string {
+  const passwordFile = passwordFileOf(access);
+  if (passwordFile === undefined) {
+    if (!access.requireEncryptedKey) return key.toPem();
+    throw new OperatorError(
+      `require_encrypted_key is set, but there is no password; ${SET_PASSWORD}`,
+    );
+  }
+  const password = readPassword(passwordFile);
+  requireLength(password);
+  return toPem(ENCRYPTED, encryptWithPassword(fromPem(key.toPem())[0]!.der, password));
+}
+
+function decrypt(file: string, pem: string, access: KeyAccess): string {
+  const passwordFile = passwordFileOf(access);
+  // The code tells `config check` that the service may have a credential that this user lacks.
+  if (passwordFile === undefined) throw new FileError(file, 'is encrypted', SET_PASSWORD, 'ENOKEY');
+  const plain = decrypted(
+    pem,
+    about(file, () => readPassword(passwordFile)),
+  );
+  if (plain !== undefined) return plain;
+  const complaint = `cannot be decrypted with the password in ${passwordFile}`;
+  throw new FileError(file, complaint, 'put the right password on the first line of that file');
+}
+
+function decrypted(pem: string, passphrase: string): string | undefined {
+  const content = decryptWithPassword(fromPem(pem)[0]!.der, passphrase);
+  if (content === 'wrong password') return undefined;
+  if (content !== 'other format') return isDer(content) ? toPem('PRIVATE KEY', content) : undefined;
+  try {
+    return createPrivateKey({ key: pem, passphrase }).export({
+      type: 'pkcs8',
+      format: 'pem',
+    }) as string;
+  } catch {
+    return undefined;
+  }
+}
