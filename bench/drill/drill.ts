@@ -48,6 +48,8 @@ export class Drill {
     const fresh = issued.slice(this.#verified);
     for (const certificate of fresh) {
       for (const { name, rootPem, chain } of certificate.trusts) {
+        // OpenSSL blocks this process, which also runs the balancer. Its keep-alive must not expire.
+        await sleep(1);
         const rejection = this.pki.rejection(certificate[chain], rootPem);
         if (rejection) throw new Error(`${title}: ${name}: ${rejection}\n${certificate[chain]}`);
       }
