@@ -16,11 +16,11 @@ import { type CaConfig, CaError } from './config.ts';
 import type { CaDoor } from './maker.ts';
 import { nameConstraints } from './name-constraints.ts';
 import { CA_KEY_USAGES } from './profile.ts';
-import type { CaState, Proposal } from './proposal.ts';
+import { type CaState, isNewKey, type Proposal } from './proposal.ts';
 import { successorExtensions } from './reissue.ts';
 import { successorParts } from './renewal.ts';
 import { rootListIn } from './root-list.ts';
-import { unsealKey } from './sealed-key.ts';
+import { predatesRotation, unsealKey } from './sealed-key.ts';
 import { generationsOf, latestOf, type Succession } from './succession.ts';
 
 const CSR_LABEL = 'CERTIFICATE REQUEST';
@@ -51,15 +51,21 @@ export function nextRequest(
   return request(newKey, subject, successorExtensions(certificate, keyIdOf(newKey.publicKey.bits)));
 }
 
-/** The keys for which a certificate can be imported, newest first: pending ones, then the CA's. */
+/** The keys for which a certificate can be imported: pending ones, then the CA's. Throws CaError. */
 export function importableKeys(
   { whole, later = [], secret }: CaState,
   { certificates }: CertFile,
 ): readonly Signer[] {
   const requests = later.filter(({ pem }) => fromPem(pem)[0]?.label === CSR_LABEL);
-  const pending = requests.flatMap(({ key }) =>
-    certificates.flatMap((each) => (key && unsealKey(secret, each, key)) || []),
-  );
+  const pending = requests.flatMap(({ key: sealed = '' }) => {
+    const [key] = certificates.flatMap((each) => unsealKey(secret, each, sealed) ?? []);
+    if (key === undefined || !isNewKey({ key }, whole)) return [];
+    if (!predatesRotation(secret, key, sealed)) return [key];
+    throw new CaError(
+      'this key was generated before akamu cluster rekey, so a removed node may have it; start ' +
+        'over with akamu ca csr --new-key',
+    );
+  });
   return [
     ...pending,
     ...generationsOf(whole)

@@ -73,28 +73,14 @@ export function filesOf(
 ): readonly NewFile[] {
   const { key, certificates, lists } = proposal;
   const [issuing, ...parents] = certificates;
-  const first = whole.files;
   const sealed = isNewKey(proposal, whole) && isInMemory(key) ? { key: sealKey(secret, key) } : {};
   const crls = lists.map((der) => ({ pem: toPem(CRL_LABEL, der) }));
   const records = chainRecordsIn(later);
   const changed = parents.filter(({ der }) =>
-    first.above.every((old) => !equalBytes(old.der, der)),
+    whole.files.above.every((old) => !equalBytes(old.der, der)),
   );
-  const top = first.above.at(-1);
   const isPlain =
-    records.length === 0 &&
-    delayMs === PROPAGATION_MS &&
-    first.alternate === undefined &&
-    top !== undefined &&
-    isSignedBy(issuing, first.above[0]!) &&
-    changed.every(
-      (each) =>
-        [each, top].every(isSelfIssued) &&
-        isSignedBy(each, top) &&
-        each.notAfterMs > top.notAfterMs,
-    ) &&
-    (isNewKey(proposal, whole) ||
-      (whole.heirs.length === 0 && issuing.notAfterMs > first.issuer.certificate.notAfterMs));
+    records.length === 0 && delayMs === PROPAGATION_MS && needsNoRecord(proposal, whole, changed);
   if (isPlain) return [...changed.map(fileOf), { ...fileOf(issuing), ...sealed }, ...crls];
   const number = (records.at(-1)?.number ?? 0) + 1;
   const pem = signChainRecord({ number, certificates, delayMs }, key);
@@ -106,11 +92,28 @@ export function isNewKey({ key }: Pick<Proposal, 'key'>, whole: Succession): boo
   return generationsOf(whole).every(({ issuer }) => issuer.key.publicKey.spkiHash !== spkiHash);
 }
 
+/** Whether the certificates alone have the intended effect on every release. */
+function needsNoRecord(
+  proposal: Proposal,
+  whole: Succession,
+  changed: readonly Certificate[],
+): boolean {
+  const [issuing] = proposal.certificates;
+  const { issuer, above, alternate } = whole.files;
+  const top = above.at(-1);
+  if (top === undefined || alternate !== undefined || !isSignedBy(issuing, above[0]!)) return false;
+  const renewsRoot = (each: Certificate): boolean =>
+    [each, top].every(isSelfIssued) && isSignedBy(each, top) && each.notAfterMs > top.notAfterMs;
+  const renewsFirstKey =
+    whole.heirs.length === 0 && issuing.notAfterMs > issuer.certificate.notAfterMs;
+  return changed.every(renewsRoot) && (renewsFirstKey || isNewKey(proposal, whole));
+}
+
 /** Issued certificates refer to their issuer by its name, key identifier and key. */
 function requireSameIssuer({ issuer: old }: CaFiles, { issuer: next }: CaFiles): void {
   const fix = 'or start over with akamu ca csr --new-key';
   if (!equalBytes(old.certificate.spki, next.certificate.spki)) {
-    throw new CaError(`the certificate is for a key that this CA has replaced; run akamu ca csr`);
+    throw new CaError('the certificate is for a key that this CA has replaced; run akamu ca csr');
   }
   const parts = [
     ['subject', old.certificate.subject, next.certificate.subject],

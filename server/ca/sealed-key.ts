@@ -25,6 +25,16 @@ export function unsealKey(
   return key?.ok ? key.value : undefined;
 }
 
+/** Whether a key that `unsealKey` opens was sealed before the secret's last rotation. */
+export function predatesRotation(
+  secret: ClusterSecret,
+  { publicKey }: CaKey,
+  sealed: string,
+): boolean {
+  const current = [secret.key('issuing keys')];
+  return unsealAny(current, contextOf(publicKey.spki), fromBase64Url(sealed)!) === undefined;
+}
+
 function contextOf(spki: Uint8Array): string {
   return `ca-file/${hash('sha256', spki, 'base64url')}`;
 }

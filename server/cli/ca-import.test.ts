@@ -19,7 +19,9 @@ import { type CertifyOptions, OpensslPki } from '../../bench/rig/openssl-pki.ts'
 import { toHex } from '../../core/lib/bytes.ts';
 import { fromPem, toPem } from '../../io/files/pem.ts';
 import { type CertificateAuthority, openCa } from '../ca/ca.ts';
-import { readKeyFile } from '../ca/checks.ts';
+import { readCertFile, readKeyFile } from '../ca/checks.ts';
+import { firstSecret } from '../ca/cluster-secret-file.ts';
+import { importableKeys } from '../ca/company-root.ts';
 import type { LaterFile } from '../ca/maker.ts';
 import { planRenewal } from '../ca/reissue.ts';
 import { leafOf } from '../ca/testing/leaf.ts';
@@ -274,6 +276,19 @@ test('import installs the same key, a new key under a new parent, and another ro
     (await host.keys()).map(({ rootPem }) => rootPem),
     [host.root, host.root, other],
   );
+});
+
+test('a pending key cannot be imported once the cluster secret has been rotated', async () => {
+  const host = Host.under('rotated', {});
+  await host.start();
+  await host.request(' --new-key', {});
+  const { issuer } = await host.latest();
+  const [whole, secret] = [{ files: { issuer, above: [] }, heirs: [] }, firstSecret(issuer.key)];
+  const state = { whole, secret, later: await host.later() };
+  const file = readCertFile('file', host.pki.path('signed.pem'))!;
+  assert.is(importableKeys(state, file).length, 2);
+  const rotated = { ...state, secret: secret.rotate(randomBytes(32)) };
+  assert.throws(() => importableKeys(rotated, file), /before akamu cluster rekey/);
 });
 
 test('a revoked key is not requested, imported or renewed', async () => {

@@ -14,6 +14,7 @@ import {
 import { firstOf } from '../../io/printable.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Room } from '../host/disk.ts';
+import { rootAdvice } from '../node/ca-watch.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import type { Authorities } from '../node/policy.ts';
 import type { CertificateItem } from '../records/certificates.ts';
@@ -78,13 +79,14 @@ function lineOf({ names, notAfterMs, serial }: CertificateItem): string {
 
 export function endingCas(authorities: Authorities, nowMs: number): readonly Alert[] {
   return [...authorities.values()].flatMap((first) => {
-    const { startsMs, expiresMs, rootExpiresMs } = issuingOf(first, nowMs);
+    const issuing = issuingOf(first, nowMs);
+    const { startsMs, expiresMs, rootExpiresMs } = issuing;
     const lifeMs = expiresMs - startsMs;
     const ends = [
-      ['issuing', 'intermediate', expiresMs, ''],
-      ['root', 'root', rootExpiresMs, ', then have clients trust the new root certificate'],
+      ['issuing', 'intermediate', expiresMs, 'akamu ca renew'],
+      ['root', 'root', rootExpiresMs, rootAdvice(issuing)],
     ] as const;
-    return ends.flatMap(([key, what, endMs, then]) => {
+    return ends.flatMap(([key, what, endMs, fix]) => {
       const leftMs = endMs - nowMs;
       const days = caWarningDays(leftMs, lifeMs);
       if (days === undefined) return [];
@@ -92,7 +94,7 @@ export function endingCas(authorities: Authorities, nowMs: number): readonly Ale
       const id = `ca/${first.id}/${key}/${endMs}/${days}`;
       const title = `The ${what} certificate of CA "${first.id}" ${verb} on ${dayOf(endMs)}`;
       const reading = { kind: 'fault', isPresent: true } as const;
-      return [{ id, title, lines: [`To fix: run akamu ca renew${then}`], reading }];
+      return [{ id, title, lines: [`To fix: run ${fix}`], reading }];
     });
   });
 }

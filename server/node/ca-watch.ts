@@ -90,20 +90,22 @@ export function tellOfEnds(
 }
 
 /** Clients need time to install the next root certificate. */
-function tellOfRoot(
-  { rootExpiresMs }: CertificateAuthority,
-  id: string,
-  nowMs: number,
-  log: Log,
-): void {
-  const days_left = Math.floor((rootExpiresMs - nowMs) / DAY_MS);
+function tellOfRoot(authority: CertificateAuthority, id: string, nowMs: number, log: Log): void {
+  const days_left = Math.floor((authority.rootExpiresMs - nowMs) / DAY_MS);
   if (days_left * DAY_MS >= MONTHS_MS) return;
-  const fix = 'akamu ca renew, then have clients trust the new root certificate too';
+  const fix = rootAdvice(authority);
   log.warn('ca', 'the root certificate is expiring, which invalidates all certificates under it', {
     id,
     days_left,
     fix,
   });
+}
+
+/** What to run before a CA's root expires. */
+export function rootAdvice({ rootExpiresMs, alternate }: CertificateAuthority): string {
+  return alternate !== undefined && alternate.expiresMs > rootExpiresMs
+    ? 'akamu ca switch-root, once all clients trust the new root certificate'
+    : 'akamu ca renew, then have clients trust the new root certificate';
 }
 
 function issuingIds(authorities: Authorities, nowMs: number): string {
