@@ -22,12 +22,13 @@ test('one file emits the issue effect, and it asks the gate', () => {
 test('only the host passes orders to the signer', () => {
   assert.equal(filesWith(/\.(?:issue|issueLogged)\((?:request|\{)/), [
     'core/host/host.ts',
+    'io/driver/driver.ts',
     'server/node/engine.ts',
   ]);
 });
 
 test('outside the CA, a file that signs a certificate asks the gate', () => {
-  const signers = filesWith(/\b(?:signCertificate|issueLeaf|issueOwn)\(/);
+  const signers = filesWith(/\b(?:signCertificate|issueLeaf|issueOwn)(?:Async)?\(/);
   const outside = signers.filter((path) => !/^server\/(?:ca|x509)\//.test(path));
   assert.equal(outside, filesWith(/^ +requireApproval\(/m));
 });

@@ -131,7 +131,8 @@ export class Engine {
   constructor(options: EngineOptions, policy: Policy) {
     this.#options = options;
     this.#policy = policy;
-    this.#tokens = new TokenWatch(options.authorities, this.answer, options.log);
+    const request = (web: WebRequest): void => void this.answer(web, () => {});
+    this.#tokens = new TokenWatch(options.authorities, request, options.log);
   }
 
   /** Opens the database for the first time. Rejects without retrying: an operator is watching. */

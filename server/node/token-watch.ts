@@ -4,9 +4,9 @@
 // outage (core/acme/signer-outage.ts).
 
 import { caUrl } from '../../core/contract/ca-paths.ts';
+import type { WebRequest } from '../../core/contract/input.ts';
 import type { Log } from '../../io/log.ts';
 import { isInToken, type TokenKey } from '../signer/token-key.ts';
-import type { Answerer } from './engine.ts';
 import type { Authorities } from './policy.ts';
 
 /** In checks, which are two seconds apart. A token that has failed is probed at every check. */
@@ -15,16 +15,16 @@ const CRL_EVERY = 30;
 
 export class TokenWatch {
   readonly #authorities: Authorities;
-  readonly #answer: Answerer;
+  readonly #request: (web: WebRequest) => void;
   readonly #log: Log;
   /** The last fault that was logged, by CA. */
   readonly #logged = new Map<string, string | undefined>();
   readonly #probing = new Set<string>();
   #checks = 0;
 
-  constructor(authorities: Authorities, answer: Answerer, log: Log) {
+  constructor(authorities: Authorities, request: (web: WebRequest) => void, log: Log) {
     this.#authorities = authorities;
-    this.#answer = answer;
+    this.#request = request;
     this.#log = log;
   }
 
@@ -44,7 +44,7 @@ export class TokenWatch {
       if (count % PROBE_EVERY === 0 || key.fault() !== undefined) void this.#probe(id, key);
       if (count % CRL_EVERY !== 0) continue;
       const target = caUrl('', 'crl-of', id);
-      this.#answer({ method: 'GET', target, contentType: '', body: '' }, () => {});
+      this.#request({ method: 'GET', target, contentType: '', body: '' });
     }
   }
 

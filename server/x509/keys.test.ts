@@ -6,9 +6,10 @@ import * as assert from 'uvu/assert';
 import { contextTag, encode, integer, octetString, sequence } from '../../io/crypto/der.ts';
 import { verifyByNode } from '../../io/crypto/ml-dsa.ts';
 import { fromPem, toPem } from '../../io/files/pem.ts';
-import { CA_KEY_TYPES, type CaKey, deriveSecret, generateCaKey, readCaKey } from './keys.ts';
+import { CA_KEY_TYPES, type CaKey, generateCaKey, readCaKey } from './keys.ts';
 import { mlDsaKeyOfSeed, mlDsaSpki, readMlDsaKey, writeMlDsaKey } from './ml-dsa-key.ts';
 import { keyAlgorithm } from './public-key.ts';
+import { deriveSecret } from './signer.ts';
 
 /** A deterministic stand-in for the system's generator. */
 const counting = (length: number): Uint8Array => Uint8Array.from({ length }, (_, i) => i + 7);

@@ -21,8 +21,6 @@ import { attempt, demand, refuse } from './refusal.ts';
 import { readSignatureAlgorithm, signatureAlgorithmOf } from './signature-algorithm.ts';
 import { type Signer, type Verifier, verifierOf } from './signer.ts';
 
-export { deriveSecret } from './signer.ts';
-
 /** Values of `key_type` in the configuration. */
 export const CA_KEY_TYPES: typeof KEY_TYPES = KEY_TYPES;
 export type CaKeyType = KeyType;

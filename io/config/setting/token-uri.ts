@@ -3,10 +3,12 @@
 // says; and a valid URI contains no PIN, so it is safe to print.
 
 import { dirname, isAbsolute } from 'node:path';
-import type { Complaint } from './format.ts';
 
 /** The attributes that select a token, as in CK_TOKEN_INFO. */
 export const TOKEN_FIELDS = ['token', 'manufacturer', 'model', 'serial'] as const;
+
+/** As in format.ts, which imports this file. */
+type Complaint = { readonly message: string; readonly fix: string };
 
 export interface TokenUri {
   readonly modulePath: string;
