@@ -8,7 +8,14 @@ import type { BindingItem } from '../records/bindings.ts';
 import type { OrderDetails, OrderItem } from '../records/orders.ts';
 import { ACCOUNT_STATES, ORDER_STATES } from '../records/states.ts';
 import { askAdmin } from './admin-client.ts';
-import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
+import {
+  type Context,
+  EXIT,
+  type ExitCode,
+  listOption,
+  type OptionValues,
+  textOption,
+} from './command.ts';
 import {
   facts,
   fetchFound,
@@ -119,9 +126,7 @@ export function showOrder(values: OptionValues, context: Context): Promise<ExitC
 export function createKey(values: OptionValues, context: Context): Promise<ExitCode> {
   return withConfig('akamu eab create', values, context, async (server) => {
     const kid = textOption(values, 'kid');
-    const grants = textOption(values, 'grant')
-      ?.split(',')
-      .map((grant) => grant.trim());
+    const grants = values.has('grant') ? listOption(values, 'grant') : undefined;
     const profile = textOption(values, 'profile');
     const body = {
       ...(kid !== undefined && { kid }),

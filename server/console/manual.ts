@@ -31,7 +31,7 @@ function signing(terms: Html): Html {
     text: 'For devices that cannot use ACME. There is no challenge, so preview the names before you sign.',
     call: 'POST /admin/certs/sign',
     preview: 'POST /admin/certs/preview',
-    fields: html`<label>CSR <textarea name="csr" rows="5" required spellcheck="false" placeholder="-----BEGIN CERTIFICATE REQUEST-----"></textarea></label>
+    fields: html`<label>CSR <textarea name="csr" rows="5" wrap="off" required spellcheck="false" placeholder="-----BEGIN CERTIFICATE REQUEST-----"></textarea></label>
 <label>Or load it from a file <input type="file" data-into="csr"></label>
 <label>Names to add <input name="names:texts" placeholder="printer.example.com, 192.0.2.7" autocomplete="off"></label>
 <label><input type="checkbox" name="replaceNames:flag" value="true"> Leave out the names in the CSR</label>
