@@ -9,10 +9,10 @@ import type { Reading } from '../../core/lib/json.ts';
 import type { ValueOf } from '../../core/modules.ts';
 import { done, notReady } from '../../core/runtime/result.ts';
 import { KEY_TYPES } from '../../io/config/setting/config.ts';
+import { newPassphrase } from '../../io/crypto/random-passphrase.ts';
 import { fromPem, toPem } from '../../io/files/pem.ts';
 import { newKey, passwordFault, toPkcs12 } from '../ca/key-bundle.ts';
 import { DEFAULT_KEY_TYPE, KEY_FORMATS } from '../ca/key-formats.ts';
-import { newPassphrase } from '../setup/bundle.ts';
 import { findCsr, readManualCsr, readName } from '../x509/manual-csr.ts';
 import { type Asked, type Route, route } from './route.ts';
 import {

@@ -15,6 +15,7 @@ import {
 } from '../../io/config/index.ts';
 import { isLoopback, listenText, parseListenAddress } from '../../io/config/setting/address.ts';
 import { GOSSIP_PORT } from '../../io/config/starter.ts';
+import { newPassphrase } from '../../io/crypto/random-passphrase.ts';
 import { MAX_FILE_BYTES } from '../../io/files/operator-file.ts';
 import { readPassphrase, requireLength } from '../../io/files/passphrase.ts';
 import { OperatorError } from '../../io/operator-error.ts';
@@ -23,7 +24,7 @@ import { isLoopbackHost } from '../../io/validate/own-addresses.ts';
 import { replaceFile } from '../ca/durable-files.ts';
 import { machineName, thisMachine } from '../host/machine.ts';
 import { advertisedUrl } from '../node/cluster-options.ts';
-import { newPassphrase, sealBundle, timeOf } from '../setup/bundle.ts';
+import { sealBundle, timeOf } from '../setup/bundle.ts';
 import { invitationContent } from '../setup/invitation.ts';
 import { AdminFailure } from './admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';

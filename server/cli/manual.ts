@@ -6,6 +6,7 @@ import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { errorMessage } from '../../core/lib/errors.ts';
 import { KEY_TYPES } from '../../io/config/setting/config.ts';
+import { newPassphrase } from '../../io/crypto/random-passphrase.ts';
 import { FileError, readFileBytes } from '../../io/files/operator-file.ts';
 import { readPassphrase } from '../../io/files/passphrase.ts';
 import { toPem } from '../../io/files/pem.ts';
@@ -21,7 +22,6 @@ import {
 } from '../ca/durable-files.ts';
 import { newKey, passwordFault, toPkcs12 } from '../ca/key-bundle.ts';
 import { KEY_FORMATS } from '../ca/key-formats.ts';
-import { newPassphrase } from '../setup/bundle.ts';
 import { findCsr } from '../x509/manual-csr.ts';
 import { type AskedServer, askAdmin } from './admin-client.ts';
 import {

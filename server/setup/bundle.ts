@@ -2,7 +2,7 @@
 // that survives copy and paste. A checksum tells a damaged file from a wrong passphrase.
 // Invariant: everything, including the expiry time, is authenticated before it is used.
 
-import { hash, randomBytes, randomInt, scryptSync } from 'node:crypto';
+import { hash, randomBytes, scryptSync } from 'node:crypto';
 import { seal, unseal } from '../../io/crypto/sealing.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 
@@ -24,14 +24,6 @@ const CONTEXT = 'cluster invitation v1';
 const SCRYPT = { N: 131_072, r: 8, p: 1, maxmem: 268_435_456 } as const;
 const SALT_BYTES = 16;
 const CHECKSUM_BYTES = 8;
-/** Crockford's base32, which has no characters that look alike. */
-const ALPHABET = '0123456789abcdefghjkmnpqrstvwxyz';
-
-/** 125 random bits, in five groups of five characters. */
-export function newPassphrase(): string {
-  const group = () => Array.from({ length: 5 }, () => ALPHABET[randomInt(32)]).join('');
-  return Array.from({ length: 5 }, group).join('-');
-}
 
 export function sealBundle(invitation: Invitation, passphrase: string): string {
   const salt = randomBytes(SALT_BYTES);
