@@ -103,7 +103,7 @@ test('whatever is let through with what it needs and no more can be carried out'
   const decisions = sorted([...each('client'), ...each('operator')]);
   const scenario: Scenario = {
     why: 'w',
-    plan: { seed, options: { ...options, safetySecs: 1000, liars: 0 }, decisions },
+    plan: { seed, options: { ...options, safetySecs: 1200, liars: 0 }, decisions },
     expectation: { kind: 'pass' },
     shows: [],
   };
