@@ -20,13 +20,14 @@ export function trustingContext(
 }
 
 /**
- * The system trust store, or the roots bundled with Node.js if there is none, and the file in
- * NODE_EXTRA_CA_CERTS, which Node.js ignores once it is given a list of CAs.
+ * The system trust store, and what Node.js trusts unless it is given a list of CAs: its bundled
+ * roots and NODE_EXTRA_CA_CERTS. The store may hold only private CAs, as with SSL_CERT_FILE or a
+ * macOS keychain, and webhooks to public services must still work.
  */
-function hostTrust(): readonly string[] {
+export function hostTrust(): readonly string[] {
   const extraFile = process.env['NODE_EXTRA_CA_CERTS'];
   const extra = extraFile ? orEmpty(() => readFileSync(extraFile, 'utf8')) : '';
-  return [orEmpty(systemRoots) || rootCertificates.join('\n'), extra];
+  return [orEmpty(systemRoots), rootCertificates.join('\n'), extra];
 }
 
 function orEmpty(read: () => string): string {

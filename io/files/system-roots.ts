@@ -15,8 +15,11 @@ const FILES: readonly string[] = [
 /** In PEM. Throws when there are none. */
 export function systemRoots(): string {
   const { getCACertificates } = tls as { getCACertificates?: (type: string) => readonly string[] };
-  if (getCACertificates !== undefined) return getCACertificates('system').join('\n');
+  const stored = getCACertificates?.('system') ?? [];
   const file = [process.env['SSL_CERT_FILE'] ?? '', ...FILES].find((each) => existsSync(each));
-  if (file === undefined) throw new Error('no system trust store found on this machine');
-  return readFileSync(file, 'utf8');
+  if (file === undefined && getCACertificates === undefined) {
+    throw new Error('no system trust store found on this machine');
+  }
+  // Node.js reads the store only once, so a CA that was added since then is only in the file.
+  return [...stored, ...(file === undefined ? [] : [readFileSync(file, 'utf8')])].join('\n');
 }

@@ -84,6 +84,13 @@ test('renewed roots, cross-signed roots and leaves do not displace their issuers
   assert.equal(anchorsIn(OF_STAFF[0], staff), ['Device', 'Staff']);
 });
 
+test('two CAs that cross-sign each other are both anchors', () => {
+  const partner = root({ name: 'Partner' });
+  const ours = certified(partner, { name: 'Company', keys: company, pathLength: 5 });
+  const theirs = certified(company, { name: 'Partner', keys: partner, pathLength: 5 });
+  assert.equal(anchorsIn(ours, theirs), ['Company', 'Partner']);
+});
+
 test('a malformed certificate is reported with its file', () => {
   const file = fileOf(staff, { ...staff, der: staff.der.subarray(0, 90) });
   assert.throws(() => readTrustAnchors(file), /ca\.pem.*malformed certificate/);

@@ -24,9 +24,11 @@ export function readTrustAnchors(file: string): readonly X509Certificate[] {
   const intermediates = all.filter((each) => {
     return each.ca && !roots.some((root) => root.subject === each.subject);
   });
-  return all.filter((issuer) => {
+  const lowest = all.filter((issuer) => {
     return !intermediates.some((each) => each.checkIssued(issuer) && each.verify(issuer.publicKey));
   });
+  // CAs that cross-sign each other have no lowest. Given no CAs, TLS would trust the public roots.
+  return lowest.length > 0 ? lowest : all;
 }
 
 /**

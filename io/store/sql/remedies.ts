@@ -17,6 +17,10 @@ import { StoreError } from '../store.ts';
 import type { Migration } from './schema.ts';
 import { ConnectionLost, ServerAway, type ServerOptions } from './session.ts';
 
+const UNKNOWN_CA =
+  "add the server's CA certificate to the URL (sslrootcert, ssl-ca); " +
+  'to trust every CA under a root, remove its intermediates from that file';
+
 /** Codes of Node's sockets and TLS, the same for every database. */
 const REMEDIES: { readonly [code: string]: string } = {
   ECONNREFUSED: 'start the server, or check the host and port in [database] url',
@@ -27,12 +31,10 @@ const REMEDIES: { readonly [code: string]: string } = {
   ETIMEDOUT: 'check for a firewall between this host and the server',
   EHOSTUNREACH: 'check the network route from this host to the server',
   ENETUNREACH: 'check the network route from this host to the server',
-  SELF_SIGNED_CERT_IN_CHAIN: "add the server's CA certificate to the URL (sslrootcert, ssl-ca)",
+  SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_CA,
   DEPTH_ZERO_SELF_SIGNED_CERT: "add the server's certificate to the URL (sslrootcert, ssl-ca)",
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-    "add the server's CA certificate to the URL (sslrootcert, ssl-ca)",
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
-    "add the server's CA certificate to the URL (sslrootcert, ssl-ca)",
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN_CA,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNKNOWN_CA,
   CERT_HAS_EXPIRED: "renew the server's certificate",
   ERR_TLS_CERT_ALTNAME_INVALID: "use a hostname that is in the server's certificate",
 };
