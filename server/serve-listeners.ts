@@ -176,7 +176,7 @@ function serverSide(node: ServerNode): ServerSide {
     version: programVersion(),
     ...(store.sqlite && { sqlite: store.sqlite }),
     cosigners: () => issuanceLog.opened?.cosigners() ?? [],
-    channels: node.channels,
+    channels: node.testedChannels,
     readMailAnswer: answerReader(config, node.validator.resolver, log),
   };
 }

@@ -21,7 +21,7 @@ import type { CertificateAuthority, OpenedCa } from './ca/ca.ts';
 import { ServiceManager } from './host/service-manager.ts';
 import { watchCore } from './http/meter.ts';
 import { OutboundTls } from './http/outbound-tls.ts';
-import { type Channel, channelsOf } from './jobs/channels.ts';
+import { type Channel, channelsOf, syslogChannel } from './jobs/channels.ts';
 import { attestationPolicy, attestationRoots } from './node/attestation.ts';
 import { AuditFile } from './node/audit-file.ts';
 import { AuditLog } from './node/audit-log.ts';
@@ -133,6 +133,13 @@ export class ServerNode {
   /** The notification channels of the active configuration. */
   readonly channels = (): readonly Channel[] => {
     return channelsOf(this.live.current.notices, (destination) => this.#outbound.to(destination));
+  };
+
+  /** What `akamu notify test` sends through. */
+  readonly testedChannels = (): readonly Channel[] => {
+    const { auditSyslog } = this.config.server;
+    if (auditSyslog === undefined) return this.channels();
+    return [...this.channels(), syslogChannel(auditSyslog, this.#outbound.to('syslog'))];
   };
 
   async start(): Promise<void> {

@@ -72,7 +72,7 @@ export interface ServerSide {
   readonly sqlite?: SqliteInfo;
   /** The cosigners of the issuance log. */
   readonly cosigners: () => readonly CosignerStatus[];
-  /** The configured notification channels. */
+  /** The configured notification channels, and syslog. */
   readonly channels: () => readonly Channel[];
   /** Parses and verifies a reply to a challenge email. */
   readonly readMailAnswer: (mail: Uint8Array) => Promise<AnswerReading>;

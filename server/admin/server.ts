@@ -1,5 +1,5 @@
-// Admin routes for statistics, the configuration and notifications. Invariant: they need no running node. Never
-// here: which settings can be reloaded (server/node/reload.ts).
+// Admin routes for statistics, the configuration and notifications. Invariant: they need no running
+// node. Never here: which settings can be reloaded (server/node/reload.ts).
 
 import { done, type Result, refusal } from '../../core/runtime/result.ts';
 import { effectiveConfig } from '../../io/config/index.ts';

@@ -45,6 +45,11 @@ for (const [name, format] of Object.entries(FORMATS)) {
   });
 }
 
+test("another program's JSON is not mistaken for a damaged entry", () => {
+  const other = 'Jan  5 10:00:00 ca kubelet[9]: registered {"node":"worker-1"}';
+  assert.equal(verifyCopy([other, ...ENTRIES].join('\n')), { verdicts: INTACT, skipped: 1 });
+});
+
 test('entries may arrive late or twice, but every copy must be the same', () => {
   const [first, second, third] = ENTRIES as [string, string, string];
   assert.equal(verifyCopy([first, third, second, third].join('\n')).verdicts, INTACT);

@@ -36,8 +36,8 @@ export const SHA256 = {
   sha256: (text: Uint8Array | string): Uint8Array => digest('sha256', text, 'buffer'),
 };
 
-/** How every entry begins. */
-const START = '{"node":"';
+/** How every entry begins. Other programs log JSON that starts with "node" too. */
+const START = /\{"node":"[\w-]+","line":/;
 /** The end allows for an escaped line break, and for rsyslog's "message repeated: [ … ]". */
 const ENTRY =
   /^\{"node":"([\w-]+)","line":(\d+),"hash":"([\w-]+)","event":(\{.*\})\}(?:#01[25]|\]|\s)*$/s;
@@ -110,7 +110,7 @@ function verifyChain(entries: readonly Entry[]): Verdict {
 function entryIn(row: string): Entry | 'other message' | undefined {
   const wrapped = messageInJson(row);
   const message = wrapped ?? row;
-  const start = message.indexOf(START);
+  const start = message.search(START);
   if (start === -1) {
     return wrapped !== undefined || SYSLOG_LINE.test(row) ? 'other message' : undefined;
   }
@@ -120,7 +120,7 @@ function entryIn(row: string): Entry | 'other message' | undefined {
 }
 
 function messageInJson(row: string): string | undefined {
-  if (!row.startsWith('{') || row.startsWith(START)) return undefined;
+  if (!row.trimStart().startsWith('{') || row.search(START) === 0) return undefined;
   try {
     const record = JSON.parse(row) as Json;
     if (!isJsonObject(record)) return undefined;

@@ -27,6 +27,20 @@ test('an unknown command is named, with the nearest one', () => {
   assert.is(mistake('help', 'initt'), 'unknown command "initt"; did you mean "init"? []');
 });
 
+test('every argument and option takes an account ID that begins with dashes', () => {
+  for (const id of ['-cJx0Z3kq8Lw_1uYtR5nVgh3AcJ', '--Jx0Z3kq8Lw_1uYtR5nVgh3AcJ']) {
+    for (const { words, argument, options } of COMMANDS.filter((each) => !each.readsItself)) {
+      const line = [...words, ...(argument === undefined ? [] : [id])];
+      assert.is(mistake(...line), 'run', line.join(' '));
+      for (const { name, value } of options) {
+        const option = value === undefined ? [`--${name}`] : [`--${name}`, id];
+        const parsed = parse(...line, ...option);
+        assert.is(parsed.kind === 'run' && parsed.values.get(name), option[1] ?? true, name);
+      }
+    }
+  }
+});
+
 test('words in the wrong order, and one that a single command has, lead to the command', () => {
   assert.is(mistake('list', 'cert'), 'unknown command "list"; did you mean "cert list"? []');
   assert.match(mistake('list', 'certs'), 'did you mean "cert list"?');

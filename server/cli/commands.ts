@@ -59,8 +59,8 @@ export const COMMANDS: readonly Command[] = [
     words: ['notify', 'test'],
     summary: 'Send a test notification through every channel.',
     details: [
-      'The running server sends it, using its active [notices] settings. Shows the response of',
-      'each receiver, and exits with 1 if any delivery failed or no channel is configured.',
+      'The running server sends it by webhook, by email and to audit_syslog. Shows the outcome ' +
+        'for each, and exits with 1 if any delivery failed or no channel is configured.',
     ],
     options: [...SERVER_OPTIONS, JSON_OPTION],
     run: later(async () => (await import('./notify.ts')).testNotifications),

@@ -130,6 +130,12 @@ test("an operator's client certificate can be replaced and removed, and the toke
   assert.is((await away({ AKAMU_SERVER: member.url, AKAMU_TOKEN: out }, 'audit', 'list')).code, 0);
 });
 
+test('notify test fails if there is no channel to test', async () => {
+  const { code, err } = await akamu('notify', 'test');
+  assert.is(code, 1);
+  assert.match(err, 'no channels are configured');
+});
+
 test('no generated EAB key or key ID begins with a dash, as one in 64 random ones would', async () => {
   const token = (await akamu('operator', 'create', 'fleet', '--role', 'ca_ra')).out.trim();
   const headers = { 'Content-Type': 'application/json', Authorization: `Bearer ${token}` };

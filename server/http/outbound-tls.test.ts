@@ -18,6 +18,7 @@ import { type Config, readConfig } from '../../io/config/index.ts';
 import type { Log } from '../../io/log.ts';
 import { MailServer } from '../../io/validate/testing/mail-server.ts';
 import { type OpenedCa, openCa } from '../ca/ca.ts';
+import { verifyCopy } from '../cli/audit-copy.ts';
 import { runCommand } from '../cli/testing/command.ts';
 import { issueToServer, type TlsIdentity } from '../node/own-certificate.ts';
 import { PeerClient } from '../peer/https-client.ts';
@@ -153,8 +154,10 @@ test('certificate files are reread, and the last good ones outlast a broken upda
 
 test('a server uses the policy for syslog and both channels, and notify test reports', async () => {
   let syslogged = '';
+  const received: string[] = [];
   const syslog = createTlsServer({ ...identity, ca: ca.rootPem!, requestCert: true }, (socket) => {
-    syslogged = handshakeOf(socket.on('error', () => {}).resume());
+    syslogged = handshakeOf(socket);
+    socket.on('error', () => {}).on('data', (chunk: Buffer) => received.push(String(chunk)));
   });
   const mail = new MailServer(identity);
   closers.push(() => mail.close());
@@ -184,7 +187,6 @@ test('a server uses the policy for syslog and both channels, and notify test rep
   };
   const byMail = (url: string) =>
     `smtp_url = "${url}"\nmail_from = "a@ca.test"\nmail_to = ["b@ca.test"]`;
-  assert.match(await tested(''), /^1 .*no channels are configured/);
 
   const login = hookUrl.replace('//', '//ca:p%40ss@');
   const good = await tested(`webhook_url = "${login}/x?y=1"\n${byMail(smtpUrl)}`);
@@ -193,13 +195,22 @@ test('a server uses the policy for syslog and both channels, and notify test rep
     /^0 webhook https:\/\/localhost:\d+ \(generic\) sent: HTTP 200 mail b@ca\.test .* sent: 250/,
   );
   assert.is(hooked, `localhost anonymous /x?y=1 Basic ${btoa('ca:p@ss')}`);
+  assert.match(good, / syslog tls:\/\/localhost:\d+ sent: /);
+  await until(
+    () => received.some((frame) => frame.includes('Test notification')),
+    () => received.join('\n'),
+  );
+  const stored = /\{"message":.*?"\}/.exec(received.join(''))![0];
+  assert.is(verifyCopy(stored).skipped, 1, 'audit verify skips it');
   assert.match(mail.mails[0]!.text, 'Subject: Akamu ca.test: Test notification');
 
+  syslog.close();
   const wrong = byMail(smtpUrl.replace('//', '//ca:hunter2@'));
   const bad = await tested(
     `webhook_url = "${hookUrl}/secret-path"\nwebhook_token = "t0k"\n${wrong}`,
   );
   assert.match(bad, /^1 .*FAILED: .*HTTP 404; check webhook_url .*FAILED: .*rejected the login/);
+  assert.match(bad, / syslog \S+ FAILED: /);
   assert.not.match(bad, /secret-path|t0k|hunter2/);
   assert.match(hooked, / Bearer t0k$/);
 });

@@ -1,6 +1,6 @@
-// The channels that deliver notifications: a webhook and email. Invariant: errors and targets never
-// contain credentials or the path of a webhook URL. Never here: what a message says (message.ts,
-// webhook-formats.ts).
+// The channels that deliver notifications, a webhook and email, and a test of them and of syslog.
+// Invariant: errors and targets never contain credentials or the path of a webhook URL. Never here:
+// what a message says (message.ts, webhook-formats.ts).
 
 import { type IncomingMessage, request as plainRequest } from 'node:http';
 import { request as tlsRequest } from 'node:https';
@@ -11,11 +11,12 @@ import { connectionError } from '../../io/connection-error.ts';
 import type { ClientTls } from '../../io/files/client-tls.ts';
 import { printable } from '../../io/printable.ts';
 import { type SmtpServer, sendMail } from '../../io/validate/mailer.ts';
+import { sendOnce } from '../node/syslog.ts';
 import { type Message, subjectOf, testMessage, textOf } from './message.ts';
 import { webhookBodies } from './webhook-formats.ts';
 
 export interface Channel {
-  readonly name: 'webhook' | 'mail';
+  readonly name: 'webhook' | 'mail' | 'syslog';
   /** The receiver, for operators. */
   readonly target: string;
   /** The receiver drops duplicates, and considers a problem resolved unless it is repeated. */
@@ -50,6 +51,21 @@ export function channelsOf(config: NoticesConfig, tlsFor: TlsFor): readonly Chan
       ? []
       : [mail(config, { url, tls: tlsFor('smtp') })]),
   ];
+}
+
+/** Syslog receives the audit log and no notifications, so this channel is only for the test. */
+export function syslogChannel(address: string, tls: ClientTls): Channel {
+  const send = async (message: Message): Promise<Delivery> => {
+    // `audit verify --file` skips JSON with a `message`, even if it is stored without a header.
+    const text = JSON.stringify({
+      message: textOf(message)
+        .trim()
+        .replace(/\s*\n\s*/g, ' - '),
+    });
+    await sendOnce(address, tls, text, AbortSignal.timeout(TIMEOUT_MS));
+    return { ok: true, detail: 'no error, but syslog does not confirm delivery' };
+  };
+  return { name: 'syslog', target: address, needsRepeats: false, send };
 }
 
 /** Sends a test notification through each channel. `by` names the operator who asked. */

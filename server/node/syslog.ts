@@ -10,7 +10,7 @@ import { lookup } from 'node:dns';
 import { once } from 'node:events';
 import { connect, isIP } from 'node:net';
 import { hostname } from 'node:os';
-import { Writable } from 'node:stream';
+import { addAbortSignal, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { parseSyslogAddress, type SyslogAddress } from '../../io/config/index.ts';
@@ -119,17 +119,8 @@ export class Syslog implements AuditSink {
 
   #open(): Writable {
     const stream = openStream(this.#target, this.#tls);
-    let reason = 'the connection was closed';
-    let advice = '';
-    stream.on('error', (error) => {
-      reason = connectionError(error);
-    });
-    // rsyslog rejects a sender by closing the connection after the handshake, without an alert.
-    stream.once('secureConnect', () => {
-      advice = `; if the server requires a client certificate, ${CLIENT_CERTIFICATE_FIX}`;
-    });
-    stream.once('close', () => {
-      if (stream === this.#stream) this.#lose(reason.includes(';') ? reason : reason + advice);
+    onClose(stream, (reason) => {
+      if (stream === this.#stream) this.#lose(reason);
     });
     this.#openedMonoMs = this.#nowMs();
     return stream;
@@ -172,6 +163,39 @@ export class Syslog implements AuditSink {
     this.#tries = 0;
     this.#log.info('node', 'sending the audit log to syslog again', { address: this.#address });
   }
+}
+
+/**
+ * Sends one message over a connection of its own. Syslog has no acknowledgments, so this resolves
+ * once the connection has outlived the message for a while, and otherwise rejects with the reason.
+ */
+export function sendOnce(
+  address: string,
+  tls: ClientTls,
+  text: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const target = parseSyslogAddress(address)!;
+  const stream = addAbortSignal(signal, openStream(target, tls));
+  return new Promise<void>((resolve, reject) => {
+    onClose(stream, (reason) => reject(new Error(reason)));
+    stream.write(frameOf(target, { atMs: Date.now(), text }), (error) => {
+      if (!error) setTimeout(resolve, PROVEN_MS);
+    });
+  }).then(() => void stream.end());
+}
+
+function onClose(stream: Writable, closed: (reason: string) => void): void {
+  let reason = 'the connection was closed';
+  let advice = '';
+  stream.on('error', (error) => {
+    reason = connectionError(error);
+  });
+  // rsyslog rejects a sender by closing the connection after the handshake, without an alert.
+  stream.once('secureConnect', () => {
+    advice = `; if the server requires a client certificate, ${CLIENT_CERTIFICATE_FIX}`;
+  });
+  stream.once('close', () => closed(reason.includes(';') ? reason : reason + advice));
 }
 
 /** A line as it goes over the wire. */

@@ -77,7 +77,7 @@ export const RELOADED: Schema = object<Extract<Reloaded, { ok: true }>>(
 );
 
 const CHANNEL_TEST = object<ChannelTest>('ChannelTest', 'The outcome for one channel.', {
-  channel: choice(['webhook', 'mail'], 'The kind of channel.'),
+  channel: choice(['webhook', 'mail', 'syslog'], 'The kind of channel.'),
   target: text('The receiver, without credentials.'),
   ok: flag('Whether the receiver accepted the notification for all recipients.'),
   detail: text("The receiver's response, or why delivery failed."),
