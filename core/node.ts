@@ -1,7 +1,9 @@
 // An Akamu node: the generic runtime with Akamu's modules.
 
 import { lags } from './cluster/commands.ts';
+import { featureGate } from './cluster/features.ts';
 import type { Akamu, NodeOptions } from './contract/akamu.ts';
+import type { Feature } from './gossip/protocol.ts';
 import { type Drift, settingsDrift } from './gossip/settings-drift.ts';
 import { stoppedLog } from './issuance-log/status.ts';
 import { type Command, REGISTRY } from './modules.ts';
@@ -35,6 +37,11 @@ export class Node extends Runtime<Akamu, Command> {
   get settingsDrift(): readonly Drift[] {
     const { gossip } = this.context;
     return gossip === undefined ? [] : settingsDrift(gossip.membership);
+  }
+
+  /** Whether every member supports a feature. */
+  hasFeature(feature: Feature): boolean {
+    return featureGate(this.context, feature).enabled;
   }
 
   get gauges(): Gauges {

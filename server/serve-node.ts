@@ -114,7 +114,8 @@ export class ServerNode {
     keepLog(this.engine, this.issuanceLog.opened);
     audit.view = this.engine.operator;
     const apply = (next: Config): void => this.configure(next);
-    this.live = new LiveConfig(config, readConfig, apply, log, audit.report);
+    const canImpose = (): boolean => !config.gossip || this.engine.hasFeature('eab-policy');
+    this.live = new LiveConfig(config, readConfig, apply, log, audit.report, canImpose);
     this.serviceManager = new ServiceManager(process.env, log);
     this.reader = openReader(config.database);
     audit.read = (chain, page) => auditChain(this.reader, chain, page);

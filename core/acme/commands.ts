@@ -83,7 +83,7 @@ function readEabPolicy(tx: Transaction, { kid, grants: typed = [], profile }: Ne
   }
   const unusable = profile === undefined ? undefined : profileFaultForKey(tx.policy, profile, kid);
   if (unusable !== undefined) return refusal('invalid_request', unusable.error, unusable.fix);
-  if ((grants.size > 0 || profile !== undefined) && !featureGate(tx, 'eab-policy').enabled) {
+  if ((grants.size > 0 || profile !== undefined) && !featureGate(tx.node, 'eab-policy').enabled) {
     const error = 'grants and imposed profiles need support from every node';
     return refusal('conflict', error, 'upgrade the nodes that `akamu cluster status` waits for');
   }

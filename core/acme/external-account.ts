@@ -109,7 +109,7 @@ export function bindExternalAccount(
  */
 function isUnenforceable(tx: Transaction, kid: string, ownProfile?: string): boolean {
   const profile = tx.policy.rules?.bindings.get(kid)?.profile ?? ownProfile;
-  return profile !== undefined && !featureGate(tx, 'eab-policy').enabled;
+  return profile !== undefined && !featureGate(tx.node, 'eab-policy').enabled;
 }
 
 /** Creates a key that is not in a config file; false if the key ID is taken. */

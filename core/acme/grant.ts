@@ -17,7 +17,7 @@ export function grantingKey(tx: Transaction, account: Draft, name: Identifier): 
   const binding = ACCOUNT.read(account, 'eab');
   if (!binding?.grants?.some((grant) => grantCovers(grant, name))) return undefined;
   // An older node would finalize the order even after the key has been revoked.
-  if (!featureGate(tx, 'eab-policy').enabled) return undefined;
+  if (!featureGate(tx.node, 'eab-policy').enabled) return undefined;
   const key = eabRecordOf(tx, account);
   if (key === undefined) tx.syncBarrier('a refusal');
   return isGranting(key) ? binding.kid : undefined;

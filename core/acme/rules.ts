@@ -48,7 +48,7 @@ export function warnOfOlderNodes(tx: Transaction): void {
   const { rules } = tx.policy;
   const all =
     rules === undefined ? [] : [rules, ...rules.bindings.values(), ...rules.accounts.values()];
-  const { waitsFor } = featureGate(tx, 'eab-policy');
+  const { waitsFor } = featureGate(tx.node, 'eab-policy');
   if (waitsFor.length === 0 || all.every(({ profile }) => profile === undefined)) return;
   tx.log('warn', 'acme', '[policy] imposes a profile, which older nodes do not enforce', {
     nodes: waitsFor.join(', '),

@@ -4,6 +4,7 @@
 // Invariant: these records are never changed or deleted. server/ca/succession.ts decides from the
 // certificates which ones apply.
 
+import { featureGate } from '../cluster/features.ts';
 import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Value } from '../crdt/kind.ts';
@@ -11,7 +12,6 @@ import { field, kind } from '../crdt/kind.ts';
 import { first } from '../crdt/lattice.ts';
 import type { Record } from '../crdt/record.ts';
 import { object, optional, text, time } from '../crdt/shape.ts';
-import { gateOf } from '../gossip/gates.ts';
 import { toBase64Url } from '../lib/bytes.ts';
 import { audit } from '../object/audit-trail.ts';
 import { done, refusal } from '../runtime/result.ts';
@@ -52,9 +52,8 @@ export function addCaFile(
       'use a key type with smaller keys and signatures',
     );
   }
-  const membership = tx.node.gossip?.membership;
-  const gate = membership && gateOf(membership, tx.unready === undefined, 'ca-chains');
-  if (gate?.enabled === false && pem.includes(CHAIN_LABEL)) {
+  const gate = featureGate(tx.node, 'ca-chains');
+  if (!gate.enabled && pem.includes(CHAIN_LABEL)) {
     const waiting = gate.waitsFor.join(', ') || 'its first sync';
     return refusal(
       'conflict',

@@ -4,6 +4,7 @@
 export { effectiveConfig } from './effective.ts';
 export { type ConfigError, renderErrors } from './error.ts';
 export { exampleConfig } from './example.ts';
+export { unenforceableProfiles } from './imposed-profiles.ts';
 export { DEFAULT_CONFIG_FILE, type LoadedConfig, type LoadResult, loadConfig } from './load.ts';
 export { openings, withoutSettings } from './openings.ts';
 export { profilesIn, validitySecsOf } from './profile-relations.ts';

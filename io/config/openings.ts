@@ -60,7 +60,7 @@ const GUARDS: readonly Guard[] = [
         );
       });
     },
-    message: 'any account could order any name',
+    message: 'any account could order any name or profile',
     open: 'allowed_names = []',
   },
 ];

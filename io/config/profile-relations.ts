@@ -1,4 +1,4 @@
-// Constraints between profiles, and between profiles, CAs and [policy].
+// Constraints between profiles, and between profiles and CAs.
 // Invariant: each name refers to exactly one profile, and some CA can issue for it.
 // Never here: bounds of a single value (setting/schema-profiles.ts).
 
@@ -55,41 +55,6 @@ export function profileViolations(config: Config): readonly Violation[] {
       say([[...path, 'ca']], message, `use one of: ${ids.join(', ')}`);
     }
     return found;
-  });
-}
-
-/** An imposed profile must exist, and must admit the accounts that it is imposed on. */
-export function imposedProfileViolations(config: Config): readonly Violation[] {
-  const { policy, mtc } = config;
-  const all = profilesIn(config);
-  const names = [...all.map(({ name }) => name), ...(mtc.enabled ? [MTC_PROFILE] : [])];
-  const sections = [
-    { path: ['policy'], rules: policy, kid: undefined },
-    ...[...policy.bindings].map(([kid, rules]) => ({
-      path: ['policy', 'bindings', kid],
-      rules,
-      kid,
-    })),
-    ...[...policy.accounts].map(([id, rules]) => ({
-      path: ['policy', 'accounts', id],
-      rules,
-      kid: undefined,
-    })),
-  ];
-  return sections.flatMap(({ path, rules: { profile: name }, kid }): readonly Violation[] => {
-    if (name === undefined) return [];
-    const paths = [[...path, 'profile']];
-    if (!names.includes(name)) {
-      const fix =
-        names.length === 0 ? 'define it under [profiles]' : `use one of: ${names.join(', ')}`;
-      return [{ paths, message: `there is no profile named ${quote(name)}`, fix }];
-    }
-    const { allowedBindings = [], allowedAccounts = [] } =
-      all.find((one) => one.name === name)?.profile ?? {};
-    const isForKeysOnly = allowedBindings.length > 0 && allowedAccounts.length === 0;
-    if (kid === undefined || !isForKeysOnly || allowedBindings.includes(kid)) return [];
-    const message = `the profile ${quote(name)} does not allow the EAB key ${quote(kid)}`;
-    return [{ paths, message, fix: "add the key ID to the profile's allowed_bindings" }];
   });
 }
 

@@ -5,11 +5,12 @@
 
 import { issuerNames } from '../../core/acme/persistent-record.ts';
 import { quote } from './error.ts';
+import { imposedProfileViolations } from './imposed-profiles.ts';
 import type { Path } from './locate.ts';
 import { logViolations } from './log-settings.ts';
 import { emailViolations, noticeViolations } from './notice-relations.ts';
 import { hostOf, sharesAdminPort } from './peer-address.ts';
-import { imposedProfileViolations, profileViolations } from './profile-relations.ts';
+import { profileViolations } from './profile-relations.ts';
 import {
   collide,
   isLoopback,

@@ -55,6 +55,7 @@ test('a refusal says what is wrong and what to do, whoever is refused', async ()
     [400, '/admin/accounts/a%2Fb/deactivate'],
     [400, '/admin/eab/%C3%A9/revoke'],
     [403, '/admin/revoke', '{"serial":"ab"}', page],
+    [403, '/admin/eab', '{"grants":["a.test"]}'],
     [404, '/admin/revoke', '{"serial":"ab"}'],
     [404, '/admin/accounts/nobody/deactivate'],
     [404, '/admin/eab/nothing/revoke'],

@@ -11,6 +11,7 @@ import type { Policy } from '../../core/contract/policy.ts';
 import type { Primitives } from '../../core/contract/primitives.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { GossipOptions } from '../../core/gossip/gossip.ts';
+import type { Feature } from '../../core/gossip/protocol.ts';
 import type { Unavailable } from '../../core/host/ports.ts';
 import { fromBase64Url, toHex } from '../../core/lib/bytes.ts';
 import { Node } from '../../core/node.ts';
@@ -173,6 +174,11 @@ export class Engine {
   /** Undefined while the database is unavailable. */
   get settingsDrift(): Node['settingsDrift'] | undefined {
     return this.#running?.node.settingsDrift;
+  }
+
+  /** Whether every member supports a feature; false while the database is unavailable. */
+  hasFeature(feature: Feature): boolean {
+    return this.#running?.node.hasFeature(feature) ?? false;
   }
 
   get storeStats(): StoreStats | undefined {

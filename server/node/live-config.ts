@@ -7,9 +7,11 @@ import {
   type Config,
   type ConfigError,
   effectiveConfig,
+  type LoadedConfig,
   type LoadResult,
   openings,
   renderErrors,
+  unenforceableProfiles,
 } from '../../io/config/index.ts';
 import type { Log } from '../../io/log.ts';
 import type { Report } from './audit-log.ts';
@@ -37,6 +39,7 @@ export class LiveConfig {
   readonly #putInForce: (config: Config) => void;
   readonly #log: Log;
   readonly #report: Report;
+  readonly #canImposeProfiles: () => boolean;
 
   constructor(
     current: Config,
@@ -44,6 +47,7 @@ export class LiveConfig {
     putInForce: (config: Config) => void,
     log: Log,
     report: Report,
+    canImposeProfiles: () => boolean,
   ) {
     this.#current = current;
     this.#started = current;
@@ -51,6 +55,7 @@ export class LiveConfig {
     this.#putInForce = putInForce;
     this.#log = log;
     this.#report = report;
+    this.#canImposeProfiles = canImposeProfiles;
   }
 
   get current(): Config {
@@ -60,7 +65,7 @@ export class LiveConfig {
   /** `by` is the operator who requested the reload; absent for a signal. */
   readonly reload = (by?: string): Reloaded => {
     const loaded = this.#read();
-    const mistakes = loaded.ok ? openings(this.#current, loaded) : loaded.errors;
+    const mistakes = loaded.ok ? this.#mistakesIn(loaded) : loaded.errors;
     if (!loaded.ok || mistakes.length > 0) {
       const reason = renderErrors(mistakes);
       this.#log.error('config', 'reload failed; keeping the previous configuration', { reason });
@@ -85,6 +90,13 @@ export class LiveConfig {
       needRestart,
     };
   };
+
+  #mistakesIn(loaded: LoadedConfig): readonly ConfigError[] {
+    const unenforceable = this.#canImposeProfiles()
+      ? []
+      : unenforceableProfiles(this.#current, loaded);
+    return [...openings(this.#current, loaded), ...unenforceable];
+  }
 }
 
 /** Null for a setting that was removed from the file. */

@@ -1,0 +1,48 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { unenforceableProfiles } from './imposed-profiles.ts';
+import type { LoadedConfig } from './load.ts';
+import { openings } from './openings.ts';
+import { readConfig } from './read.ts';
+
+const PROFILES = `[profiles.providers.local]
+type = "builtin"
+[profiles.providers.local.profiles.lab]
+description = "lab"
+allowed_bindings = ["team"]
+`;
+const IMPOSED = `${PROFILES}[policy.bindings.team]\nprofile = "lab"\n`;
+
+function loaded(text: string): LoadedConfig {
+  const result = readConfig(text, 'akamu.toml');
+  assert.ok(result.ok, JSON.stringify(result));
+  return { ...result, file: 'akamu.toml', text };
+}
+
+test('a profile that is unknown, or closed to the key, cannot be imposed', () => {
+  const errors = {
+    '[policy]\nprofile = "lap"': /^7 there is no profile named "lap"; use one of: lab$/,
+    '[policy.accounts.a]\nprofile = "mtc"': /^7 there is no profile named "mtc"/,
+    '[policy.bindings.other]\nprofile = "lab"': /^7 .* does not allow the EAB key "other"/,
+  };
+  for (const [section, error] of Object.entries(errors)) {
+    const result = readConfig(PROFILES + section, 'akamu.toml');
+    const found = result.ok ? [] : result.errors;
+    assert.match(found.map(({ line, message, fix }) => `${line} ${message}; ${fix}`).join(), error);
+  }
+});
+
+test('older nodes block only a reload that imposes a profile where there was none', () => {
+  const lines = (before: string, after: string) => {
+    return unenforceableProfiles(loaded(before).config, loaded(after)).map(({ line }) => line);
+  };
+  assert.equal(lines(PROFILES, IMPOSED), [7]);
+  assert.equal(lines(IMPOSED, `${IMPOSED}orders_per_account = 5\n`), []);
+  assert.equal(lines(IMPOSED, PROFILES), []);
+});
+
+test('a file that has lost its [policy] does not lift an imposed profile', () => {
+  assert.is(openings(loaded(IMPOSED).config, loaded(PROFILES)).length, 1);
+});
+
+test.run();
