@@ -63,18 +63,16 @@ export async function listOrders(values: OptionValues, context: Context): Promis
 }
 
 export function listKeys(values: OptionValues, context: Context): Promise<ExitCode> {
-  const titles = ['KEY ID', 'CREATED', 'STATE', 'ACCOUNT AND POLICY'];
-  return list<BindingItem>('eab', '/admin/eab', {}, titles, values, context, (item) => {
-    const created = item.createdMs === null ? '-' : dayOf(item.createdMs);
-    // A server of an earlier release sends neither.
-    const { grants = [], profile } = item;
-    const details = [
-      item.account,
-      profile && `profile ${profile}`,
-      grants[0] && `grants ${grants.join(', ')}`,
-    ];
-    return [item.kid, created, item.state, details.filter(Boolean).join('; ')];
-  });
+  const titles = ['KEY ID', 'CREATED', 'STATE', 'ACCOUNT'];
+  const rowOf = ({ kid, createdMs, state, account }: BindingItem): readonly string[] => {
+    return [kid, createdMs === null ? '-' : dayOf(createdMs), state, account ?? ''];
+  };
+  // A server of an earlier release sends neither.
+  const policyOf = ({ state, grants = [], profile }: BindingItem): readonly string[] => [
+    ...(profile ? [`profile ${profile}`] : []),
+    ...grants.map((grant) => `${state === 'revoked' ? 'granted' : 'grants'} ${grant}`),
+  ];
+  return list('eab', '/admin/eab', {}, titles, values, context, rowOf, policyOf);
 }
 
 export function showAccount(values: OptionValues, context: Context): Promise<ExitCode> {
@@ -160,12 +158,14 @@ async function list<T>(
   values: OptionValues,
   context: Context,
   rowOf: (item: T) => readonly string[],
+  moreOf?: (item: T) => readonly string[],
 ): Promise<ExitCode> {
   const command = `akamu ${what} list`;
   const limit = limitIn(command, values, context);
   if (limit === undefined) return EXIT.usage;
   return withConfig(command, values, context, async (server) => {
-    showFound(values, context, await fetchFound<T>(server, path, query, limit), titles, rowOf);
+    const found = await fetchFound<T>(server, path, query, limit);
+    showFound(values, context, found, titles, rowOf, moreOf);
   });
 }
 

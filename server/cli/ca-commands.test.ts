@@ -131,7 +131,7 @@ test('an external account key is withdrawn, whatever its identifier', async () =
   try {
     await alone.ready();
     const first = await akamuAt(port, ['eab', 'revoke', kid]);
-    const said = `EAB key ${kid} is revoked\naccounts registered with it are not affected; to find them, run: akamu audit list --text ${kid}\n`;
+    const said = `EAB key ${kid} is revoked\naccounts registered with it stay active, without any grants; to find them, run: akamu audit list --text ${kid}\n`;
     assert.equal(first, { code: 0, out: '', err: said });
     const again = await akamuAt(port, ['eab', 'revoke', kid, '--json']);
     const stands = { kid, status: 'revoked', usedBy: null, changed: false };

@@ -129,8 +129,8 @@ function deactivatedText({ account, status, changed }: Deactivated): string {
 function withdrawnText({ kid, usedBy, changed }: Withdrawn): string {
   const user =
     usedBy === null
-      ? `accounts registered with it are not affected; to find them, run: akamu audit list --text ${kid}`
-      : `account ${usedBy} registered with it and is not affected; to deactivate it, run: ` +
+      ? `accounts registered with it stay active, without any grants; to find them, run: akamu audit list --text ${kid}`
+      : `account ${usedBy} registered with it and stays active, without any grants; to deactivate it, run: ` +
         `akamu account deactivate ${usedBy}`;
   return `EAB key ${kid} is revoked${already(changed)}${user}\n`;
 }

@@ -132,7 +132,10 @@ test('--grant can be repeated, and the list shows the grants', async () => {
   const grants = ['--grant', '*.Lab.test, b.test', '--grant', '10.0.0.0/24'];
   const shown = '*.lab.test, b.test, 10.0.0.0/24';
   assert.match((await akamu('eab', 'create', '--kid', 'lab', ...grants)).out, shown);
-  assert.match((await akamu('eab', 'list')).out, `grants ${shown}`);
+  assert.match(
+    (await akamu('eab', 'list')).out,
+    /^lab .*\n +grants \*\.lab\.test\n +grants b\.test$/m,
+  );
   assert.match((await akamu('eab', 'create', '--grant', '*')).err, /invalid grant/);
   assert.match((await akamu('eab', 'create', '--profile', 'x')).err, /unknown profile "x"/);
 });

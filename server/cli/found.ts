@@ -69,16 +69,19 @@ export async function serialFrom(
   return items[0]?.serial;
 }
 
-/** Prints the results, truncating the last column at the end of the line. */
+/** Prints the results, truncating the last column at the end of the line. `moreOf` adds lines to it. */
 export function showFound<T>(
   values: OptionValues,
   context: Context,
   found: Found<T>,
   titles: readonly string[],
   rowOf: (item: T) => readonly string[],
+  moreOf: (item: T) => readonly string[] = () => [],
 ): void {
+  const blanks = titles.slice(1).map(() => '');
+  const rowsOf = (item: T) => [rowOf(item), ...moreOf(item).map((line) => [...blanks, line])];
   show(values, context, found, ({ items }) => {
-    return items.length === 0 ? '' : `${table([titles, ...items.map(rowOf)]).join('\n')}\n`;
+    return items.length === 0 ? '' : `${table([titles, ...items.flatMap(rowsOf)]).join('\n')}\n`;
   });
   if (values.has('json')) return;
   if (found.items.length === 0) context.tell('no results\n');
