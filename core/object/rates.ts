@@ -11,7 +11,14 @@ import { mailboxOf } from '../contract/mail-address.ts';
 import { valueOf } from '../crdt/lattice.ts';
 import type { Record } from '../crdt/record.ts';
 import type { Now } from '../lib/time.ts';
-import { authorizationSpec, certificateSpec, issuedMsOf, orderSpec, SERVER } from './records.ts';
+import {
+  authorizationSpec,
+  certificateSpec,
+  issuedMsOf,
+  MANUAL,
+  orderSpec,
+  SERVER,
+} from './records.ts';
 
 /** The width of one time bucket: a twelfth of an hour. */
 const SLOT_MS = 300_000;
@@ -94,7 +101,7 @@ function keysOf(record: Record, nowMs: number): readonly RateKey[] {
   if (record.kind === 'certificate') {
     if (record.fields['made'] === undefined || issuedMsOf(record) < nowMs - HOUR_MS) return [];
     const { account, identifiers, order, renewalOf = order } = certificateSpec(record);
-    const isOrdered = account !== SERVER && renewalOf === order;
+    const isOrdered = account !== SERVER && account !== MANUAL && renewalOf === order;
     return isOrdered ? identifiers.map((name) => `issued ${identifierKey(name)}` as const) : [];
   }
   if (record.kind === 'authorization') {
