@@ -3,7 +3,6 @@
 
 import { MTC_PROFILE } from '../../core/contract/profile.ts';
 import { type ConfigError, quote } from './error.ts';
-import type { LoadedConfig } from './load.ts';
 import type { Path } from './locate.ts';
 import { Places } from './places.ts';
 import { profilesIn } from './profile-relations.ts';
@@ -39,7 +38,7 @@ export function imposedProfileViolations(config: Config): readonly Violation[] {
 /** The errors for a reload that imposes profiles which not every node can enforce. */
 export function unenforceableProfiles(
   current: Config,
-  loaded: LoadedConfig,
+  loaded: { readonly config: Config; readonly text: string; readonly file?: string | undefined },
 ): readonly ConfigError[] {
   const before = new Set(imposedIn(current).map(({ path }) => JSON.stringify(path)));
   const added = imposedIn(loaded.config).filter(({ path }) => !before.has(JSON.stringify(path)));

@@ -128,18 +128,6 @@ test('a key for new accounts is made, shown once, and listed without its secret'
   assert.match((await akamu('eab', 'create', '--kid', 'fleet')).err, /exists; choose another/);
 });
 
-test('--grant can be repeated, and the list shows the grants', async () => {
-  const grants = ['--grant', '*.Lab.test, b.test', '--grant', '10.0.0.0/24'];
-  const shown = '*.lab.test, b.test, 10.0.0.0/24';
-  assert.match((await akamu('eab', 'create', '--kid', 'lab', ...grants)).out, shown);
-  assert.match(
-    (await akamu('eab', 'list')).out,
-    /^lab .*\n +grants \*\.lab\.test\n +grants b\.test$/m,
-  );
-  assert.match((await akamu('eab', 'create', '--grant', '*')).err, /invalid grant/);
-  assert.match((await akamu('eab', 'create', '--profile', 'x')).err, /unknown profile "x"/);
-});
-
 test('a long identifier takes nothing away from the other lines, nor from its own', async () => {
   const kid = `fleet-${'x'.repeat(100)}`;
   for (const each of ['short', kid]) await akamu('eab', 'create', '--kid', each);

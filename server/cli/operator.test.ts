@@ -186,4 +186,16 @@ test('who can neither read the key nor show a token is told what to do', async (
   }
 });
 
+test('--grant can be repeated, and the list shows the grants', async () => {
+  const grants = ['--grant', '*.Lab.test, b.test', '--grant', '10.0.0.0/24'];
+  const shown = '*.lab.test, b.test, 10.0.0.0/24';
+  assert.match((await akamu('eab', 'create', '--kid', 'lab', ...grants)).out, shown);
+  assert.match(
+    (await akamu('eab', 'list')).out,
+    /^lab .*\n +grants \*\.lab\.test\n +grants b\.test$/m,
+  );
+  assert.match((await akamu('eab', 'create', '--grant', '*')).err, /invalid grant/);
+  assert.match((await akamu('eab', 'create', '--profile', 'x')).err, /unknown profile "x"/);
+});
+
 test.run();

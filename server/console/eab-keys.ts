@@ -14,7 +14,7 @@ const COLUMNS: readonly Column[] = [
   ['Key ID', 'cut'],
   'Status',
   ['Use', 'wrap'],
-  ['Granted names', 'wrap'],
+  'Grants',
   'Profile',
   'Created',
   ['', 'end'],
@@ -45,9 +45,7 @@ export function keysPage(found: Page<BindingItem>, viewer: Viewer): Html {
       account === null
         ? html`<span class="note">${meaning}</span>`
         : html`<span class="note">Created account</span> <a class="mono token" href="${UI}/accounts/${encodeURIComponent(account)}">${account}</a>`,
-      state === 'revoked' && grants.length > 0
-        ? html`<s>${grants.join(', ')}</s>`
-        : grants.join(', '),
+      grants.length === 0 ? '' : grantList(grants, state === 'revoked'),
       profile ?? '',
       createdMs === null ? '' : day(createdMs),
       canRevoke && state !== 'revoked' ? revocation(kid) : '',
@@ -59,6 +57,11 @@ export function keysPage(found: Page<BindingItem>, viewer: Viewer): Html {
   })}
 ${filterForm(searchField(viewer.query, 'kid', 'Key ID'))}
 ${results}`;
+}
+
+function grantList(grants: readonly string[], hasEnded: boolean): Html {
+  const lines = grants.map((grant) => html`<div>${hasEnded ? html`<s>${grant}</s>` : grant}</div>`);
+  return html`<div>${lines}</div>`;
 }
 
 function creation(): Html {
