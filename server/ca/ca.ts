@@ -6,13 +6,12 @@ import type { IssueRequest, IssueResult } from '../../core/contract/issuance.ts'
 import { constraintAgainst } from '../../core/contract/name-constraints.ts';
 import { assert } from '../../core/lib/assert.ts';
 import { toPem } from '../../io/files/pem.ts';
-import type { Certificate } from '../x509/certificate.ts';
+import { type Certificate, isSelfIssued } from '../x509/certificate.ts';
 import { buildCrlAsync, type CrlContent } from '../x509/crl.ts';
 import type { RevocationList } from '../x509/crl-reader.ts';
 import type { Issuer } from '../x509/issuer.ts';
 import type { CaKeyType } from '../x509/keys.ts';
 import { deriveSecret } from '../x509/signer.ts';
-import { isSelfIssued } from './chain.ts';
 import type { Doubt } from './chain-doubts.ts';
 import { type ChainLimits, chainLimits } from './chain-limits.ts';
 import type { CaConfig } from './config.ts';

@@ -17,8 +17,6 @@ import {
 import { chainDoubts, type Doubt } from './chain-doubts.ts';
 import { CaError, type CaPaths, rootBeside } from './config.ts';
 
-export { isSelfIssued };
-
 export interface Chain {
   /** The known parent certificates, nearest first. */
   readonly above: readonly Certificate[];
