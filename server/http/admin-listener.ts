@@ -33,12 +33,11 @@ export interface AdminViews extends Omit<AuthenticationOptions, 'view' | 'report
   ) => Promise<WebResponse> | undefined;
 }
 
-/** Handles a request, or returns false if it does not serve that path. */
-export type GossipListener = (
-  path: string,
-  message: IncomingMessage,
-  reply: ServerResponse,
-) => boolean;
+export interface GossipListener {
+  /** Handles a request, or returns false if it does not serve that path. */
+  readonly serve: (path: string, message: IncomingMessage, reply: ServerResponse) => boolean;
+  readonly endpoints: Endpoints;
+}
 
 const NAMES = Object.keys(GOSSIP_PATHS) as GossipPathName[];
 
@@ -57,7 +56,7 @@ export function gossipListener(views: AdminViews, log: Log, metrics: Metrics): G
     return wrongMethod([...(name === undefined ? [] : ['POST']), ...methods]);
   };
   const ask = operator.answers.bind(operator);
-  return (path, message, reply) => {
+  const serve: GossipListener['serve'] = (path, message, reply) => {
     const isOurs = NAMES.some((name) => GOSSIP_PATHS[name].path === path);
     const isRoute = isOurs || operator.methods(path).length > 0;
     const isPage = !isRoute && message.method === 'GET';
@@ -73,6 +72,7 @@ export function gossipListener(views: AdminViews, log: Log, metrics: Metrics): G
     );
     return true;
   };
+  return { serve, endpoints };
 }
 
 function wrongMethod(methods: readonly string[]): WebResponse {

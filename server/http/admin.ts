@@ -8,6 +8,7 @@ import { refusal } from '../../core/runtime/result.ts';
 import type { Log } from '../../io/log.ts';
 import { METRICS_CONTENT_TYPE } from '../../io/metrics.ts';
 import type { Engine } from '../node/engine.ts';
+import { acceptMux, MuxMessage } from '../peer/mux-server.ts';
 import { isPeerPath } from '../peer/paths.ts';
 import type { GossipListener } from './admin-listener.ts';
 import { isOverLoopback } from './caller.ts';
@@ -50,21 +51,26 @@ export function adminServer(
     ...healthPages(engine, () => engine.reason),
     ['/metrics', () => ({ status: 200, type: METRICS_CONTENT_TYPE, body: metrics() })],
   ]);
-  return createServer((message, reply) => {
+  return withMux(gossip, log, (message, reply) => {
     if (isShared && !isOverLoopback(message.socket)) {
       peers(message, reply);
       return;
     }
     const path = pathOf(message.url);
-    if (gossip(path, message, reply)) return;
+    if (gossip.serve(path, message, reply)) return;
     const isAdminPath = path === '/admin' || path.startsWith('/admin/');
     send(message, reply, isAdminPath ? UNKNOWN_ROUTE : render(message.method, pages.get(path)));
-  }, log);
+  });
 }
 
 /** Creates a server for peer traffic only. */
 export function peerServer(engine: Engine, gossip: GossipListener, log: Log): Server {
-  return createServer(withHealth(engine, peersOnly(gossip)), log);
+  return withMux(gossip, log, withHealth(engine, peersOnly(gossip)));
+}
+
+/** The upgrade leads only to a peer endpoint, so it needs no check for loopback. */
+function withMux({ endpoints }: GossipListener, log: Log, handler: RequestListener): Server {
+  return acceptMux(createServer(handler, log, undefined, MuxMessage), endpoints);
 }
 
 /** Peers only POST. With another method, a peer path can be a route of the admin API. */
@@ -72,7 +78,7 @@ function peersOnly(gossip: GossipListener): RequestListener {
   return (message, reply) => {
     const path = pathOf(message.url);
     const isGossip = message.method === 'POST' && isPeerPath(path);
-    if (!isGossip || !gossip(path, message, reply)) send(message, reply, NOT_FOUND);
+    if (!isGossip || !gossip.serve(path, message, reply)) send(message, reply, NOT_FOUND);
   };
 }
 

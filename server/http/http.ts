@@ -4,7 +4,7 @@
 
 import {
   createServer as createPlainServer,
-  type IncomingMessage,
+  IncomingMessage,
   type RequestListener,
   type Server,
   type ServerResponse,
@@ -50,7 +50,12 @@ export type Observer = (
 ) => void;
 
 /** Creates a server for `handler`, with TLS if `tls` is given. Exceptions go to `log`. */
-export function createServer(handler: RequestListener, log?: Log, tls?: ServerOptions): Server {
+export function createServer(
+  handler: RequestListener,
+  log?: Log,
+  tls?: ServerOptions,
+  messageClass: typeof IncomingMessage = IncomingMessage,
+): Server {
   const listener = guarded(handler, log);
   const options = {
     maxHeaderSize: HTTP_LIMITS.headerBytes,
@@ -59,6 +64,7 @@ export function createServer(handler: RequestListener, log?: Log, tls?: ServerOp
     keepAliveTimeout: HTTP_LIMITS.keepAliveTimeoutMs,
     connectionsCheckingInterval: HTTP_LIMITS.checkMs,
     noDelay: true,
+    IncomingMessage: messageClass,
   };
   const server =
     tls === undefined

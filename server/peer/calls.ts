@@ -31,6 +31,7 @@ import type { Metrics } from '../../io/metrics.ts';
 import { ClockSkew } from './clock-skew.ts';
 import { ContactErrors, OTHER_CA, OTHER_NODE, OWN_URL } from './contact-errors.ts';
 import { NoAnswer, PeerClient, type PeerResponse } from './https-client.ts';
+import { MuxClient } from './mux-client.ts';
 import { Outages } from './outages.ts';
 import { GOSSIP_PATHS, type GossipPathName } from './paths.ts';
 import type { Notices } from './peer-log.ts';
@@ -48,7 +49,7 @@ const SEALED_EVERY_MS = 60_000;
 const FAST_PAUSE_MS = 5_000;
 /** Timeout for calls that a client waits on: slightly shorter than the core's own. */
 const HURRIED_MS = LIMITS.relayMs - 500;
-/** Connections per peer. A forwarded request can occupy one for seconds. */
+/** Plain connections per peer. A forwarded request can occupy one for seconds. */
 const FAST_CONNECTIONS = 256;
 const OWN_URL_EVERY_MS = 60_000;
 /** How much of a peer's error text is quoted, in bytes. */
@@ -62,9 +63,9 @@ export class Calls implements PeerPort {
   readonly #absences: Outages;
   readonly #unmet = new ContactErrors();
   #ownUrlDueMs = 0;
-  /** Fast calls have their own pool, so that clients do not wait behind large sealed deltas. */
+  /** Fast calls have their own connections, so that clients do not wait behind large sealed deltas. */
   readonly #client: PeerClient;
-  readonly #fastClient: PeerClient;
+  readonly #fastClient: MuxClient;
   /** Boot ids of nodes that have completed a handshake but are not members yet. */
   readonly #met = new Map<string, string | undefined>();
   /** Sealed syncs in flight to fetch a session key for waiting clients, by peer. */
@@ -76,7 +77,7 @@ export class Calls implements PeerPort {
 
   constructor(channel: Channel, notices: Notices, metrics: Metrics, tls?: ClientTls) {
     this.#client = new PeerClient(tls);
-    this.#fastClient = new PeerClient(tls, FAST_CONNECTIONS);
+    this.#fastClient = new MuxClient(new PeerClient(tls, FAST_CONNECTIONS));
     this.#channel = channel;
     this.#notices = notices;
     this.#metrics = metrics;

@@ -23,7 +23,8 @@ import type { SharedSettings } from '../../io/config/shared.ts';
 import { type Driver, ExchangeFault } from '../../io/driver/driver.ts';
 import type { Metrics } from '../../io/metrics.ts';
 import type { Calls } from './calls.ts';
-import type { Intake } from './intake.ts';
+import type { Intake, Ticket } from './intake.ts';
+import { MUX_PATH } from './mux-frames.ts';
 import { GOSSIP_PATHS, type GossipPathName } from './paths.ts';
 import type { Notices } from './peer-log.ts';
 
@@ -148,6 +149,16 @@ interface Told {
   readonly isPassing?: boolean;
 }
 
+/** The fast endpoint for one multiplexed connection. */
+export interface MuxEndpoint {
+  /** For the upgrade response. */
+  readonly headers: readonly (readonly [string, string])[];
+  /** Counts the bytes of an incomplete frame. */
+  readonly buffer: Ticket;
+  /** Never rejects. */
+  readonly answer: (body: Uint8Array) => Promise<Told>;
+}
+
 export class Endpoints {
   readonly #side: () => PeerView;
   readonly #notices: Notices;
@@ -180,6 +191,42 @@ export class Endpoints {
     }
     const clock = name === 'sync' ? clockHeaders(side, caller) : [];
     return response(name, told === 'busy' ? BUSY : told, [...who, ...clock]);
+  }
+
+  /** Accepts an upgrade request; undefined if this node cannot serve the caller now. */
+  openMux(message: IncomingMessage): MuxEndpoint | undefined {
+    const side = this.#side();
+    if (typeof side === 'string') return undefined;
+    const [caller, address] = [callerOf(message), message.socket.remoteAddress];
+    const buffer = this.#intake.admit(address);
+    const answer = (body: Uint8Array) => this.#answerFrame(side.channel, caller, address, body);
+    return buffer && { headers: names(side.channel), buffer, answer };
+  }
+
+  async #answerFrame(
+    channel: Channel,
+    caller: Caller,
+    address: string | undefined,
+    body: Uint8Array,
+  ): Promise<Told> {
+    const side = this.#side();
+    if (typeof side === 'string') return unable(side);
+    if (side.channel !== channel) {
+      // The node has restarted within its process, so the caller has an outdated boot ID.
+      caller.socket.destroy();
+      return unable('stopped');
+    }
+    const ticket = this.#intake.admit(address);
+    try {
+      return ticket?.reserve(body.length) ? await this.#work('fast', side, caller, body) : BUSY;
+    } catch (error) {
+      const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
+      const fields = { path: MUX_PATH, reason };
+      this.#notices.say('error', 'request failed with an internal error', undefined, fields);
+      return { status: 500, body: 'internal server error' };
+    } finally {
+      ticket?.release();
+    }
   }
 
   /** Runs the endpoint. Rejects only on unexpected errors. */

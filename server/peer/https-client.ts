@@ -4,6 +4,7 @@
 
 import { setMaxListeners } from 'node:events';
 import type { IncomingHttpHeaders } from 'node:http';
+import type { Socket } from 'node:net';
 import { Agent, buildConnector, type Dispatcher } from 'undici';
 import { connectionError } from '../../io/connection-error.ts';
 import { type ClientTls, hostTls } from '../../io/files/client-tls.ts';
@@ -40,7 +41,7 @@ const CONNECTIONS = 32;
 /** Connect timeout, so that a stuck attempt does not hold a pool slot for long. */
 const CONNECT_MS = 5_000;
 /** Shorter than the server's idle timeout (server/http/http.ts), so that we close first. */
-const KEEP_MS = 20_000;
+export const KEEP_MS = 20_000;
 
 const BROKEN: readonly string[] = ['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'];
 
@@ -76,11 +77,22 @@ export class PeerClient {
     return this.#addresses;
   }
 
-  /** Rejects with NoAnswer. */
-  post(request: PeerRequest): Promise<PeerResponse> {
+  /** Rejects with NoAnswer. `isRepeat`: the peer may have received this request before. */
+  post(request: PeerRequest, isRepeat: boolean = false): Promise<PeerResponse> {
     return new Promise((resolve, reject) => {
-      new Post(this.#agent, request, resolve, reject).start();
+      new Post(this.#agent, request, isRepeat, resolve, reject).start();
     });
+  }
+
+  /** Switches a connection to `protocol`, and hands it to the caller. Rejects if that is refused. */
+  async upgrade(
+    request: Omit<PeerRequest, 'body' | 'maxBytes'>,
+    protocol: string,
+  ): Promise<{ readonly socket: Socket; readonly headers: IncomingHttpHeaders }> {
+    const signal = AbortSignal.timeout(request.timeoutMs);
+    const options = { ...targetOf(request), headers: request.headers, protocol, signal };
+    const { socket, headers } = await this.#agent.upgrade(options);
+    return { socket: socket as Socket, headers };
   }
 
   /** Closes all connections. Calls in flight fail. */
@@ -101,6 +113,16 @@ export class NoAnswer extends Error {
   }
 }
 
+export function timedOut(timeoutMs: number): string {
+  return `timed out after ${Math.ceil(timeoutMs / 1000)} s`;
+}
+
+/** The base URL may include a path, which lets a proxy route to several nodes. */
+function targetOf({ url, path }: Pick<PeerRequest, 'url' | 'path'>) {
+  const { origin, pathname } = new URL(url + path);
+  return { origin, path: pathname };
+}
+
 /** The undici handler for one call. */
 class Post implements Dispatcher.DispatchHandler {
   readonly #agent: Agent;
@@ -109,9 +131,9 @@ class Post implements Dispatcher.DispatchHandler {
   readonly #reject: (error: NoAnswer) => void;
   readonly #timer: NodeJS.Timeout;
   #isOver = false;
-  #isSecond = false;
+  #isSecond: boolean;
   /** Whether the first attempt got as far as a connection. */
-  #isRepeated = false;
+  #isRepeated: boolean;
   /** Set once the current attempt has a connection. */
   #controller: Dispatcher.DispatchController | undefined;
   #status = 0;
@@ -122,6 +144,7 @@ class Post implements Dispatcher.DispatchHandler {
   constructor(
     agent: Agent,
     request: PeerRequest,
+    isRepeat: boolean,
     resolve: (response: PeerResponse) => void,
     reject: (error: NoAnswer) => void,
   ) {
@@ -129,16 +152,14 @@ class Post implements Dispatcher.DispatchHandler {
     this.#request = request;
     this.#resolve = resolve;
     this.#reject = reject;
+    this.#isSecond = this.#isRepeated = isRepeat;
     const { timeoutMs } = request;
-    const words = `timed out after ${Math.ceil(timeoutMs / 1000)} s`;
-    this.#timer = setTimeout(() => this.#giveUp(words), timeoutMs);
+    this.#timer = setTimeout(() => this.#giveUp(timedOut(timeoutMs)), timeoutMs);
   }
 
-  /** The base URL may include a path, which lets a proxy route to several nodes. */
   start(): void {
-    const { url, path, headers, body } = this.#request;
-    const { origin, pathname } = new URL(url + path);
-    this.#agent.dispatch({ origin, path: pathname, method: 'POST', headers, body }, this);
+    const { headers, body } = this.#request;
+    this.#agent.dispatch({ ...targetOf(this.#request), method: 'POST', headers, body }, this);
   }
 
   onRequestStart(controller: Dispatcher.DispatchController): void {

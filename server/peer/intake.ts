@@ -20,6 +20,12 @@ const LIMITS: IntakeLimits = {
   requestsOfOne: 2_048,
 };
 
+export interface Ticket {
+  /** Counts more bytes, or fewer. Returns false if an increase exceeds the limits. */
+  readonly reserve: (bytes: number) => boolean;
+  readonly release: () => void;
+}
+
 interface Load {
   bytes: number;
   requests: number;
@@ -43,23 +49,33 @@ export class Intake {
     maxBytes: number,
     work: (body: Uint8Array) => Promise<T>,
   ): Promise<T | BodyFault> {
-    const address = message.socket.remoteAddress ?? '';
-    const load = this.#loadOf(address);
-    if (load.requests >= this.#limits.requestsOfOne) return 'busy';
-    load.requests++;
-    let taken = 0;
-    const reserve = (bytes: number): boolean => {
-      taken += bytes;
-      return this.#reserve(load, bytes);
-    };
+    const ticket = this.admit(message.socket.remoteAddress);
+    if (ticket === undefined) return 'busy';
     try {
-      const body = await collect(message, maxBytes, reserve);
+      const body = await collect(message, maxBytes, ticket.reserve);
       return typeof body === 'string' ? body : await work(body);
     } finally {
-      reserve(-taken);
-      load.requests--;
-      if (load.requests === 0) this.#loads.delete(address);
+      ticket.release();
     }
+  }
+
+  /** Counts one request until its ticket is released. Undefined if the address has too many. */
+  admit(address: string = ''): Ticket | undefined {
+    const load = this.#loadOf(address);
+    if (load.requests >= this.#limits.requestsOfOne) return undefined;
+    load.requests++;
+    let taken = 0;
+    return {
+      reserve: (bytes) => {
+        taken += bytes;
+        return this.#reserve(load, bytes) || bytes <= 0;
+      },
+      release: () => {
+        this.#reserve(load, -taken);
+        load.requests--;
+        if (load.requests === 0) this.#loads.delete(address);
+      },
+    };
   }
 
   #reserve(load: Load, bytes: number): boolean {

@@ -1,0 +1,117 @@
+// Serves fast-channel calls on upgraded connections (mux-frames.ts). An upgrade gives access to that
+// one endpoint, which every listener that takes it also offers to the same callers as a plain POST.
+// Invariant: the size limit, intake limits and timeouts of plain requests apply to frames too, and a
+// server that is closing waits only for the calls in flight.
+
+import { IncomingMessage, type Server } from 'node:http';
+import type { Socket } from 'node:net';
+import { HTTP_LIMITS } from '../http/http.ts';
+import type { Endpoints, MuxEndpoint } from './endpoints.ts';
+import { encodeFrame, type Frame, FrameReader, MUX_PATH, MUX_PROTOCOL } from './mux-frames.ts';
+
+const UNAVAILABLE =
+  'HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 0\r\n\r\n';
+const STOPPING = { status: 503, body: 'this node is stopping' } as const;
+
+/**
+ * The message class for a server that accepts the upgrade. Node.js hands every upgrade request to
+ * the `upgrade` listener, such as the `h2c` that some HTTP clients offer by default. This hides all
+ * but ours, so that they are served as ordinary requests.
+ */
+export class MuxMessage extends IncomingMessage {
+  declare private offersUpgrade: boolean;
+
+  get upgrade(): boolean {
+    if (!this.offersUpgrade || this.method === 'CONNECT') return this.offersUpgrade;
+    return this.method === 'GET' && this.url === MUX_PATH && this.headers.upgrade === MUX_PROTOCOL;
+  }
+
+  set upgrade(isOffered: boolean) {
+    this.offersUpgrade = isOffered;
+  }
+}
+
+/** `server` must have been created with `MuxMessage`. */
+export function acceptMux(server: Server, endpoints: Pick<Endpoints, 'openMux'>): Server {
+  const sessions = new Set<Session>();
+  server.on('upgrade', (message: IncomingMessage, socket: Socket, head: Buffer) => {
+    socket.on('error', () => {});
+    socket.setTimeout(HTTP_LIMITS.silenceMs, () => socket.destroy());
+    const endpoint = server.listening && !socket.destroyed && endpoints.openMux(message);
+    if (!endpoint) {
+      socket.end(UNAVAILABLE, () => socket.destroy());
+      return;
+    }
+    const headers = [['Connection', 'Upgrade'], ['Upgrade', MUX_PROTOCOL], ...endpoint.headers];
+    const lines = headers.map(([name, value]) => `${name}: ${value}\r\n`);
+    socket.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join('')}\r\n`);
+    if (head.length > 0) socket.unshift(head);
+    const session = new Session(socket, endpoint);
+    sessions.add(session);
+    socket.once('close', () => sessions.delete(session));
+  });
+  // The HTTP server no longer tracks an upgraded socket, but its `close` still waits for it.
+  const { closeIdleConnections, closeAllConnections } = server;
+  server.closeIdleConnections = () => {
+    for (const session of sessions) session.finish();
+    closeIdleConnections.call(server);
+  };
+  server.closeAllConnections = () => {
+    for (const session of sessions) session.destroy();
+    closeAllConnections.call(server);
+  };
+  return server;
+}
+
+class Session {
+  readonly #socket: Socket;
+  readonly #endpoint: MuxEndpoint;
+  readonly #reader = new FrameReader();
+  #inFlight = 0;
+  #isFinishing = false;
+  /** When the first byte of the incomplete frame arrived. */
+  #frameStartedMs = 0;
+
+  constructor(socket: Socket, endpoint: MuxEndpoint) {
+    this.#socket = socket;
+    this.#endpoint = endpoint;
+    // Each forwarded request in flight listens for `close`.
+    socket.setMaxListeners(0);
+    socket.on('data', (chunk: Buffer) => this.#receive(chunk));
+    socket.on('drain', () => socket.resume());
+    socket.once('end', () => this.destroy());
+    socket.once('close', () => endpoint.buffer.release());
+  }
+
+  /** Rejects further calls, and closes once those in flight are answered. */
+  finish(): void {
+    this.#isFinishing = true;
+    if (this.#inFlight === 0) this.#socket.destroySoon();
+  }
+
+  destroy(): void {
+    this.#socket.destroy();
+  }
+
+  #receive(chunk: Buffer): void {
+    const [reader, nowMs] = [this.#reader, performance.now()];
+    const before = reader.buffered;
+    const frames = reader.read(chunk);
+    if (before === 0 || frames?.length) this.#frameStartedMs = nowMs;
+    const isSlow = nowMs - this.#frameStartedMs > HTTP_LIMITS.requestTimeoutMs;
+    if (frames === undefined || isSlow || !this.#endpoint.buffer.reserve(reader.buffered - before))
+      this.destroy();
+    else for (const frame of frames) void this.#answer(frame);
+  }
+
+  async #answer({ id, body: request }: Frame): Promise<void> {
+    this.#inFlight++;
+    const { status, body } = this.#isFinishing ? STOPPING : await this.#endpoint.answer(request);
+    this.#inFlight--;
+    if (!this.#socket.writable) return;
+    const bytes = typeof body === 'string' ? Buffer.from(body) : body;
+    // Stop reading from a peer that does not read its responses.
+    if (!this.#socket.write(encodeFrame(id, status, bytes))) this.#socket.pause();
+    if (this.#isFinishing) this.finish();
+  }
+}
