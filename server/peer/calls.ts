@@ -215,6 +215,11 @@ export class Calls implements PeerPort {
     this.#notices.say('warn', 'other nodes cannot reach this node', url, { reason: OWN_URL });
   }
 
+  /** Notes an authenticated sync request from a member. */
+  calledBy(peer: string): void {
+    this.#absences.called(peer);
+  }
+
   /** Records a node's boot id from its handshake, for use in our first message to it. */
   met(node: string, boot: string | undefined): void {
     this.#met.delete(node);

@@ -7,8 +7,9 @@ const MAX_URLS = 512;
 export const OTHER_CA: string =
   'the peer has a different CA or cluster secret; give both nodes the same key.pem and ' +
   'cluster-secret.pem, or remove it from [gossip] peers';
-export const OTHER_NODE =
-  'a different node responds at this URL; give each node its own advertise_url';
+export const OTHER_NODE: string =
+  'a different node responds at this URL; unless it was just rebuilt, ' +
+  'give each node its own advertise_url';
 
 export const OWN_URL: string =
   "another node responds at this node's URL; " +

@@ -34,7 +34,7 @@ const TEXT = 'text/plain; charset=utf-8';
 export interface PeerSide {
   readonly channel: Channel;
   readonly driver: Pick<Driver, 'serve' | 'request' | 'submit' | 'command'>;
-  readonly calls: Pick<Calls, 'met' | 'fault' | 'clocks'>;
+  readonly calls: Pick<Calls, 'met' | 'calledBy' | 'fault' | 'clocks'>;
   /** The node is about to stop. */
   readonly isLeaving: boolean;
   readonly clusterSecret: Uint8Array;
@@ -68,6 +68,7 @@ const ENDPOINTS = {
     });
     const { from, issueMs, ask, push } = asked;
     calls.clocks.requested(from, issueMs, true);
+    calls.calledBy(from);
     const page = await driver.serve({ kind: 'sync-request', from, ask, push });
     return await channel.sealAnswer(asked, page);
   },

@@ -3,6 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createProcessLog } from '../../io/log.ts';
+import { OTHER_NODE } from './contact-errors.ts';
 import { Outages } from './outages.ts';
 import { Notices } from './peer-log.ts';
 
@@ -41,6 +42,18 @@ test('another reason is said, since the old one would mislead', () => {
   });
   assert.equal(lines.length, 2);
   assert.match(lines[1]!, 'timeout');
+});
+
+test('another node at the URL of a member is worth a warning only if that member is running', () => {
+  const warnings = [false, true].map((isRunning) => {
+    return observed((absences) => {
+      for (let call = 0; call < 9; call++) {
+        absences.failed('n', 'http://n:1', OTHER_NODE);
+        if (isRunning) absences.called('n');
+      }
+    }).length;
+  });
+  assert.equal(warnings, [0, 1]);
 });
 
 test.run();

@@ -1,6 +1,7 @@
 // Logs when a member becomes unreachable and when it recovers. It writes one line per change,
 // however many calls fail in between. The core decides when to retry.
 
+import { OTHER_NODE } from './contact-errors.ts';
 import type { Notices } from './peer-log.ts';
 
 /** This many failures take several seconds, so a quick restart is not reported. */
@@ -8,7 +9,10 @@ const FAILURES = 5;
 
 interface Outage {
   readonly failures: number;
-  readonly reason: string;
+  /** The reason in the last warning, if there was one. */
+  readonly logged: string | undefined;
+  /** The member has called us since its failures began, so it is running. */
+  readonly isRunning: boolean;
 }
 
 export class Outages {
@@ -20,17 +24,25 @@ export class Outages {
   }
 
   failed(peer: string, url: string, reason: string): void {
-    const before = this.#absent.get(peer);
-    const failures = (before?.failures ?? 0) + 1;
-    this.#absent.set(peer, { failures, reason });
-    const isNews = failures === FAILURES || (failures > FAILURES && before?.reason !== reason);
+    const before = this.#absent.get(peer) ?? { failures: 0, logged: undefined, isRunning: false };
+    const failures = before.failures + 1;
+    // A silent member whose URL has passed to another node was rebuilt, and will be replaced.
+    const isRebuilt = reason === OTHER_NODE && !before.isRunning;
+    const isNews = failures >= FAILURES && reason !== before.logged && !isRebuilt;
+    this.#absent.set(peer, { ...before, failures, logged: isNews ? reason : before.logged });
     if (isNews) this.#notices.say('warn', 'peer is unreachable', url, { reason });
   }
 
+  /** Notes an authenticated request from a member. */
+  called(peer: string): void {
+    const outage = this.#absent.get(peer);
+    if (outage !== undefined) this.#absent.set(peer, { ...outage, isRunning: true });
+  }
+
   answered(peer: string, url: string): void {
-    const failures = this.#absent.get(peer)?.failures ?? 0;
+    const logged = this.#absent.get(peer)?.logged;
     this.#absent.delete(peer);
-    if (failures >= FAILURES) this.#notices.say('info', 'peer is reachable again', url);
+    if (logged !== undefined) this.#notices.say('info', 'peer is reachable again', url);
   }
 
   /** Forgets peers that are not in `members`. */
