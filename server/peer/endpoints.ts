@@ -156,8 +156,8 @@ export interface MuxEndpoint {
   readonly headers: readonly (readonly [string, string])[];
   /** Counts the bytes of an incomplete frame. */
   readonly buffer: Ticket;
-  /** Never rejects. */
-  readonly answer: (body: Uint8Array) => Promise<Told>;
+  /** Never rejects. Undefined if the node has stopped or restarted since the upgrade. */
+  readonly answer: (body: Uint8Array) => Promise<Told | undefined>;
 }
 
 export class Endpoints {
@@ -200,23 +200,20 @@ export class Endpoints {
     if (typeof side === 'string') return undefined;
     const [caller, address] = [callerOf(message), message.socket.remoteAddress];
     const buffer = this.#intake.admit(address);
-    const answer = (body: Uint8Array) => this.#answerFrame(side.channel, caller, address, body);
+    const answer = async (body: Uint8Array): Promise<Told | undefined> => {
+      const now = this.#side();
+      const isSameBoot = typeof now !== 'string' && now.channel === side.channel;
+      return isSameBoot ? await this.#answerFrame(now, caller, address, body) : undefined;
+    };
     return buffer && { headers: names(side.channel), buffer, answer };
   }
 
   async #answerFrame(
-    channel: Channel,
+    side: PeerSide,
     caller: Caller,
     address: string | undefined,
     body: Uint8Array,
   ): Promise<Told> {
-    const side = this.#side();
-    if (typeof side === 'string') return unable(side);
-    if (side.channel !== channel) {
-      // The node has restarted within its process, so the caller has an outdated boot ID.
-      caller.socket.destroy();
-      return unable('stopped');
-    }
     const ticket = this.#intake.admit(address);
     try {
       return ticket?.reserve(body.length) ? await this.#work('fast', side, caller, body) : BUSY;

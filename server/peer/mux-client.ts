@@ -13,7 +13,7 @@ import {
   type PeerResponse,
   timedOut,
 } from './https-client.ts';
-import { encodeFrame, FrameReader, MUX_PATH, MUX_PROTOCOL } from './mux-frames.ts';
+import { CLOSING, encodeFrame, FrameReader, MUX_PATH, MUX_PROTOCOL } from './mux-frames.ts';
 
 /** After a refused upgrade, or a connection that never worked, the next attempt waits this long. */
 const RETRY_MS = 60_000;
@@ -31,17 +31,17 @@ export class MuxClient {
   /** Like `PeerClient.post`. The headers must be the same in all calls to one URL. */
   async post(request: PeerRequest): Promise<PeerResponse> {
     const connection = this.#connections.get(request.url);
-    if (connection === undefined || connection.isCongested(request.maxBytes)) {
+    if (connection === undefined || !connection.isUsable(request.maxBytes)) {
       const response = await this.#plain.post(request);
       if (response.status === 200 && !this.#connections.has(request.url)) this.#upgrade(request);
       return response;
     }
     const endMs = performance.now() + request.timeoutMs;
     const response = await connection.call(request);
-    if (response !== undefined) return response;
+    if (response !== undefined && response.status !== CLOSING) return response;
     // The peer or a proxy may close a connection just as we use it, so retry once.
     const timeoutMs = Math.max(1, endMs - performance.now());
-    return await this.#plain.post({ ...request, timeoutMs }, true);
+    return await this.#plain.post({ ...request, timeoutMs }, response === undefined);
   }
 
   /** Closes all connections. Calls in flight fail. */
@@ -78,6 +78,7 @@ class Connection {
   readonly #calls = new Map<number, (response: PeerResponse | undefined) => void>();
   #lastId = 0;
   #responses = 0;
+  #isClosing = false;
 
   constructor(socket: Socket, headers: IncomingHttpHeaders, ended: (hasWorked: boolean) => void) {
     this.#socket = socket;
@@ -91,9 +92,9 @@ class Connection {
     });
   }
 
-  /** Whether it is closing, or more than `maxBytes` are waiting to be sent. */
-  isCongested(maxBytes: number): boolean {
-    return !this.#socket.writable || this.#socket.writableLength > maxBytes;
+  /** False if it is closing, or more than `maxBytes` are waiting to be sent. */
+  isUsable(maxBytes: number): boolean {
+    return !this.#isClosing && this.#socket.writable && this.#socket.writableLength <= maxBytes;
   }
 
   /** Resolves to undefined if the connection closes first. Rejects with NoAnswer on timeout. */
@@ -125,7 +126,8 @@ class Connection {
     if (frames === undefined) this.close();
     for (const { id, status, body } of frames ?? []) {
       this.#responses++;
-      // In a frame, 503 always means that the request was not run.
+      this.#isClosing ||= status === CLOSING;
+      // As on the plain endpoint, a 503 is always transient.
       const headers = status === 503 ? { ...this.#headers, 'retry-after': '1' } : this.#headers;
       this.#calls.get(id)?.({ status, headers, body, isRepeated: false });
     }

@@ -6,6 +6,8 @@ import { GOSSIP_PATHS } from './paths.ts';
 
 export const MUX_PATH = '/admin/gossip/mux';
 export const MUX_PROTOCOL = 'akamu-mux/1';
+/** The status for a call that was not run, because the connection is about to close. */
+export const CLOSING = 421;
 
 const HEADER_BYTES = 10;
 

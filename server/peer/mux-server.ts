@@ -7,11 +7,17 @@ import { IncomingMessage, type Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { HTTP_LIMITS } from '../http/http.ts';
 import type { Endpoints, MuxEndpoint } from './endpoints.ts';
-import { encodeFrame, type Frame, FrameReader, MUX_PATH, MUX_PROTOCOL } from './mux-frames.ts';
+import {
+  CLOSING,
+  encodeFrame,
+  type Frame,
+  FrameReader,
+  MUX_PATH,
+  MUX_PROTOCOL,
+} from './mux-frames.ts';
 
 const UNAVAILABLE =
   'HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 0\r\n\r\n';
-const STOPPING = { status: 503, body: 'this node is stopping' } as const;
 
 /**
  * The message class for a server that accepts the upgrade. Node.js hands every upgrade request to
@@ -106,12 +112,13 @@ class Session {
 
   async #answer({ id, body: request }: Frame): Promise<void> {
     this.#inFlight++;
-    const { status, body } = this.#isFinishing ? STOPPING : await this.#endpoint.answer(request);
+    const answer = this.#isFinishing ? undefined : await this.#endpoint.answer(request);
     this.#inFlight--;
     if (!this.#socket.writable) return;
+    const { status, body } = answer ?? { status: CLOSING, body: '' };
     const bytes = typeof body === 'string' ? Buffer.from(body) : body;
     // Stop reading from a peer that does not read its responses.
     if (!this.#socket.write(encodeFrame(id, status, bytes))) this.#socket.pause();
-    if (this.#isFinishing) this.finish();
+    if (this.#isFinishing || answer === undefined) this.finish();
   }
 }

@@ -34,6 +34,7 @@ class Peer {
     this.server = createServer(
       (message, reply) => {
         this.paths.push(message.url!);
+        reply.shouldKeepAlive = false;
         message.resume().once('end', () => reply.end('plain'));
       },
       undefined,
@@ -167,8 +168,8 @@ test('a closing server answers the calls in flight, rejects new ones, and then c
     const call = post('hold');
     await peer.untilHeld();
     const drained = drain(peer.server, 2 ** 30);
-    const { status, headers } = await post('late');
-    assert.equal([status, headers['retry-after']], [503, '1']);
+    const error = await post('late').catch((error: unknown) => error);
+    assert.ok(error instanceof NoAnswer && !error.isSent);
     peer.held[0]!();
     assert.is((await call).status, 200);
     await drained;
