@@ -102,15 +102,20 @@ class Connection {
     const id = (this.#lastId = (this.#lastId + 1) >>> 0);
     const responses = this.#responses;
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => {
+      const end = (): void => {
+        clearTimeout(timer);
         this.#calls.delete(id);
+        if (this.#isClosing && this.#calls.size === 0) this.close();
+      };
+      const timer = setTimeout(() => {
+        // TCP would take minutes to notice that the peer, or a firewall's state, is gone. The peer
+        // may just be slow, so the other calls keep their time.
+        this.#isClosing ||= this.#responses === responses;
+        end();
         reject(new NoAnswer(timedOut(timeoutMs), true));
-        // TCP would take minutes to notice that the peer, or a firewall's state, is gone.
-        if (this.#responses === responses) this.close();
       }, timeoutMs);
       this.#calls.set(id, (response) => {
-        this.#calls.delete(id);
-        clearTimeout(timer);
+        end();
         resolve(response);
       });
       this.#socket.write(encodeFrame(id, 0, body));

@@ -76,9 +76,9 @@ class Peer {
     return socket.on('error', () => {}).resume();
   }
 
-  untilHeld(): Promise<unknown> {
+  untilHeld(calls = 1): Promise<unknown> {
     return until(
-      () => this.held.length > 0,
+      () => this.held.length >= calls,
       () => 'the call did not arrive',
     );
   }
@@ -148,15 +148,19 @@ test('a call on a broken connection is repeated as a plain request, and says so'
   });
 });
 
-test('a timeout on a silent connection closes it', async () => {
+test('a timeout on a silent connection closes it, once its other calls have ended', async () => {
   await withHeldTimeouts((findTimeout) => {
     return withPeer(async (peer) => {
-      const call = (await peer.connect())('hold').catch((error: unknown) => error);
-      await peer.untilHeld();
+      const post = await peer.connect();
+      const [first, second] = [post('hold').catch((error: unknown) => error), post('hold')];
+      await peer.untilHeld(2);
       const closing = closed(peer.upgraded[0]!);
       (await findTimeout(TIMEOUT_MS))();
-      const error = await call;
+      const error = await first;
       assert.ok(error instanceof NoAnswer && error.isSent);
+      assert.is(String((await post('next')).body), 'plain');
+      peer.held[1]!();
+      assert.is(String((await second).body), 'hold');
       await closing;
     });
   });
