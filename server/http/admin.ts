@@ -8,11 +8,11 @@ import { refusal } from '../../core/runtime/result.ts';
 import type { Log } from '../../io/log.ts';
 import { METRICS_CONTENT_TYPE } from '../../io/metrics.ts';
 import type { Engine } from '../node/engine.ts';
-import { acceptMux, MuxMessage } from '../peer/mux-server.ts';
 import { isPeerPath } from '../peer/paths.ts';
 import type { GossipListener } from './admin-listener.ts';
 import { isOverLoopback } from './caller.ts';
 import { createServer, send } from './http.ts';
+import { acceptMux, MuxMessage } from './mux.ts';
 
 interface Page {
   readonly status: number;

@@ -1,12 +1,11 @@
-// Serves fast-channel calls on upgraded connections (mux-frames.ts). An upgrade gives access to that
-// one endpoint, which every listener that takes it also offers to the same callers as a plain POST.
+// Serves fast-channel calls on upgraded connections (peer/mux-frames.ts). An upgrade gives access
+// only to that endpoint, which the listener also offers to the same callers as a plain POST.
 // Invariant: the size limit, intake limits and timeouts of plain requests apply to frames too, and a
 // server that is closing waits only for the calls in flight.
 
 import { IncomingMessage, type Server } from 'node:http';
 import type { Socket } from 'node:net';
-import { HTTP_LIMITS } from '../http/http.ts';
-import type { Endpoints, MuxEndpoint } from './endpoints.ts';
+import type { Endpoints, MuxEndpoint } from '../peer/endpoints.ts';
 import {
   CLOSING,
   encodeFrame,
@@ -14,7 +13,8 @@ import {
   FrameReader,
   MUX_PATH,
   MUX_PROTOCOL,
-} from './mux-frames.ts';
+} from '../peer/mux-frames.ts';
+import { HTTP_LIMITS } from './http.ts';
 
 const UNAVAILABLE =
   'HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 0\r\n\r\n';
