@@ -133,7 +133,9 @@ export async function install(session: CaSession, proposal: Proposal): Promise<I
   const output = textOption(values, 'output');
   if (later !== undefined && output === undefined) {
     await publish(session, filesOf(proposal, session, delayMs));
-    return { ...installed, ...(hasNewKey && { delayMs }) };
+    // A new key takes over from a revoked one at once.
+    const waitMs = latestOf(whole).revocation ? 0 : delayMs;
+    return { ...installed, ...(hasNewKey && { delayMs: waitMs }) };
   }
   if (later !== undefined && (hasNewKey || whole.heirs.length > 0)) {
     throw new CaError('--output only works for the key in key_file; omit it');

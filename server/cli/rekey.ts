@@ -19,8 +19,8 @@ const QUESTION =
   'rotate the cluster secret: ';
 const NEXT =
   'new nodes now need the current cluster-secret.pem, or a new invitation\n' +
-  'next: take a new backup with --ca-files; if a node was stolen, replace the intermediate with: ' +
-  'akamu ca renew --new-key\n';
+  'next: take a new backup with --ca-files\n' +
+  'after a theft, also replace the intermediate: akamu ca renew --new-key\n';
 
 type Members = SecretStatus['members'];
 
