@@ -191,7 +191,7 @@ test('--grant can be repeated, and the list shows the grants', async () => {
   const shown = '*.lab.test, b.test, 10.0.0.0/24';
   assert.match((await akamu('eab', 'create', '--kid', 'lab', ...grants)).out, shown);
   assert.match(
-    (await akamu('eab', 'list')).out,
+    (await akamu('eab', 'list', '--limit', '500')).out,
     /^lab .*\n +grants \*\.lab\.test\n +grants b\.test$/m,
   );
   assert.match((await akamu('eab', 'create', '--grant', '*')).err, /invalid grant/);
