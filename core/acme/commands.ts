@@ -13,6 +13,7 @@ import type { Refusal } from '../runtime/result.ts';
 import { done, peersUnreachable, refusal } from '../runtime/result.ts';
 import { deactivate } from './account.ts';
 import { createKey, revokeKey } from './external-account.ts';
+import { grantObjection } from './grant.ts';
 import { profileFaultForKey } from './profile.ts';
 
 /** The actor that is logged for commands from the local host. */
@@ -69,8 +70,14 @@ export function createEabKey(tx: Transaction, key: NewEabKey, by: string = LOCAL
 function readEabPolicy(tx: Transaction, { kid, grants: typed = [], profile }: NewEabKey) {
   const grants = new Set<string>();
   for (const reading of typed.map(readGrant)) {
-    if (!reading.ok)
+    if (!reading.ok) {
       return refusal('invalid_request', `invalid grant: ${reading.reason}`, GRANT_FIX);
+    }
+    const objection = grantObjection(tx.policy, reading.value);
+    if (objection !== undefined) {
+      const error = `the name policy does not allow operators to grant "${reading.value}": ${objection}`;
+      return refusal('invalid_request', error, 'change the grant, or [policy.accounts.manual]');
+    }
     grants.add(reading.value);
   }
   if (grants.size > LIMITS.grants) {

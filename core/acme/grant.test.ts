@@ -60,6 +60,22 @@ test('a grant does not override the name policy', () => {
   refused(granted({ policy: { rules } }).order([HOST]), 'rejectedIdentifier', /is excluded/);
 });
 
+test('operators cannot grant a name that they may not issue manually', () => {
+  const manual = {
+    permitted: { dns: ['lab.example.com'], ip: ['10.0.0.0/16'] },
+    excluded: { dns: ['ca.lab.example.com'] },
+  };
+  const rules = { excluded: {}, bindings: new Map(), accounts: new Map([['manual', manual]]) };
+  const client = granted({ policy: { rules } });
+  for (const grant of ['ca.lab.example.com', '*.example.com', '192.0.2.0/24']) {
+    const { body } = createKey(client.rig, { kid: 'next', grants: [grant] });
+    assert.match(body['error'], /does not allow operators to grant/);
+  }
+  assert.is(statusOf(client, HOST), 'ready');
+  assert.is(statusOf(client, 'ca.lab.example.com'), 'pending');
+  assert.is(statusOf(client, '*.lab.example.com'), 'pending');
+});
+
 test('CAA is checked for a granted name', () => {
   const [ca] = new Rig().policy.cas;
   const client = granted({ policy: { cas: [{ ...ca, caaIdentities: ['ca.test'] }] } });

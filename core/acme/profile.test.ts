@@ -232,6 +232,12 @@ test('a key cannot impose a profile that is unknown or closed to it', () => {
   accepted(createKey(rig, { kid: 'other', profile: 'closed' }));
 });
 
+test('a key is not created with a profile that the config file would override', () => {
+  const rig = new Rig({ policy: { profiles: TWO, ...imposing({ key: 'long' }) } });
+  assert.match(createKey(rig, { profile: 'short' }).body['error'], /imposes the profile "long"/);
+  accepted(createKey(rig, { profile: 'long' }));
+});
+
 test('an imposed profile cannot be escaped by naming none, another, or another directory', () => {
   const rig = new Rig({ policy: { profiles: TWO } });
   accepted(createKey(rig, { profile: 'short' }));

@@ -77,6 +77,11 @@ export function profileFaultForKey(
     const fix = `define it in the config file; this server offers ${namesOf(profilesIn(policy, {}))}`;
     return { error: `unknown profile "${name.slice(0, 100)}"`, fix };
   }
+  const configured = policy.rules?.bindings.get(kid)?.profile ?? name;
+  if (configured !== name) {
+    const error = `the config file imposes the profile "${configured}" on this key ID`;
+    return { error, fix: 'omit the profile, or choose another key ID' };
+  }
   if (!isRestricted(profile) || profile.allowedBindings.includes(kid)) return undefined;
   const fix = "choose a key ID, add it to the profile's allowed_bindings, and reload";
   return { error: `the profile "${name}" does not allow this key ID`, fix };

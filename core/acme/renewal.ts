@@ -1,6 +1,6 @@
 // ACME renewal information (RFC 9773): when a certificate is best renewed, and which certificate
-// an order replaces. A new order takes the place of one that was never finalized.
-// Invariant: a certificate is replaced by one order at most, the first that was finalized.
+// an order replaces. An order that has not been finalized does not block another.
+// Invariant: a certificate records one order as its replacement, the first that was finalized.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { type Identifier, identifierKey } from '../contract/identifier.ts';

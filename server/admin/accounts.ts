@@ -9,7 +9,8 @@ import { findAccounts, showAccount } from '../records/accounts.ts';
 import { findBindings } from '../records/bindings.ts';
 import { PAGE_ITEMS } from '../records/find.ts';
 import { ACCOUNT_STATES } from '../records/states.ts';
-import { NEEDS_CREDENTIALS, type Route, route } from './route.ts';
+import { refuseEabPolicy } from './eab-access.ts';
+import { type Route, route } from './route.ts';
 import {
   ACCOUNT_DETAILS,
   ACCOUNT_PAGE,
@@ -124,12 +125,12 @@ export const ACCOUNT_ROUTES: readonly Route[] = [
         type: 'text',
         optional: true,
         example: 'shortlived',
-        doc: 'Profile to impose on all orders of its accounts.',
+        doc: 'Profile to impose on all orders of its accounts. Only an administrator can override the one in `[policy]`.',
       },
     },
-    run: async ({ node, body, who }) => {
-      // Behind a local proxy every caller seems to be on this host, and a grant gives certificates.
-      if (who.tokenless !== undefined && body.grants?.length) return NEEDS_CREDENTIALS;
+    run: async ({ node, body, who, server }) => {
+      const refused = refuseEabPolicy(who, body, server.config().policy.profile);
+      if (refused !== undefined) return refused;
       const { kid = toId(randomBytes(9)), shared: isShared = false, grants, profile } = body;
       const secret = toId(randomBytes(SECRET_BYTES));
       const key = { kid, secret, isShared, grants, profile };
