@@ -47,7 +47,7 @@ function typed(program: string, first: string, text: string): string {
 
 const init = (file: string): string => `"${process.execPath}" "${MAIN}" init -c ${file}`;
 const REST = 'read rest; echo "the shell has: $rest"';
-const ANSWERS = 'no\rca.corp.example\rHouse Ä CB\x7fA\rnone\rakamu serve\r';
+const ANSWERS = 'no\rca.corp.example\rHouse Ä CB\x7fA\rnone\rnone\rnone\rakamu serve\r';
 
 if (HAS_PYTHON) {
   test('each question takes one line of what was pasted, and the shell has the rest', () => {
@@ -64,7 +64,7 @@ if (HAS_PYTHON) {
     }
   });
 
-  test('whoever gives up has written nothing', () => {
+  test('cancelling writes no file', () => {
     for (const key of ['\x03', '\x04']) {
       const seen = typed(`trap : INT; ${init('none.toml')}; echo "code $?"`, '] ', key);
       assert.match(seen, /no file was written\ncode 1\n$/);

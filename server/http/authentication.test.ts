@@ -104,7 +104,14 @@ function allBut(status: number, others: Walk = {}): Walk {
 
 const asHost = (node: Member) => (target: string, method: string) => node.asHost(method, target);
 
-const GRANTS_ACCESS = ['POST /admin/operators', 'POST /admin/gossip/register'];
+const GRANTS_ACCESS = [
+  'POST /admin/operators',
+  'POST /admin/certs/sign',
+  'POST /admin/certs/preview',
+  'POST /admin/certs/create',
+  'POST /admin/gossip/register',
+  'POST /admin/gossip/secret',
+];
 
 test('before the first operator, local programs can use every route that grants no access', async () => {
   assert.equal(await walk(a), allBut(200, { 403: GRANTS_ACCESS }));

@@ -24,7 +24,7 @@ async function operatorFor(member: Member, name: string, ...cas: string[]): Prom
   };
 }
 
-test('he sees and revokes certificates of his CAs, and is refused everything else', () => {
+test('a restricted operator works with certificates of its CAs, and nothing else', () => {
   return withMembers(async (start) => {
     const member = await start('a', {});
     await member.ready();
@@ -52,6 +52,9 @@ test('he sees and revokes certificates of his CAs, and is refused everything els
     const open = new Set([
       '/admin/certs',
       '/admin/certs/{serial}',
+      '/admin/certs/sign',
+      '/admin/certs/preview',
+      '/admin/certs/create',
       '/admin/revoke',
       '/admin/ca',
       '/admin/ca/{ca}',
