@@ -1,7 +1,8 @@
 // A change to a CA that a command has prepared: checks it as clients would, then turns it into the
 // files that replicate. Renewal, import and a new root all end here.
-// Invariant: nothing is published unless certificates issued before and after the change verify
-// against the root that clients already trust, or the operator has asked for another root.
+// Invariant: nothing is published unless the chain verifies against the root that clients already
+// trust, or the operator has asked for another root.
+// Never here: verifying actual leaves (trial-leaves.ts).
 
 import { PROPAGATION_MS } from '../../core/ca/rollover.ts';
 import { equalBytes } from '../../core/lib/bytes.ts';

@@ -79,12 +79,20 @@ class Host {
     this.#port = member.port;
   }
 
+  /** Stops the server that was started last. */
+  async stop(): Promise<void> {
+    await members.pop()!.close();
+    this.#port = undefined;
+  }
+
   /** Runs `akamu ca LINE`, in which `@name` is a file of this host. */
   run(line: string): Promise<CommandRun> {
     const { pki } = this;
     const admin = this.#port ? `127.0.0.1:${this.#port}` : `unix:${pki.path('none.sock')}`;
     const files = `key_file = "${pki.path('ca/key.pem')}"\ncert_file = "${pki.path('ca/cert.pem')}"`;
-    writeFileSync(pki.path('akamu.toml'), `[admin]\nlisten_addr = "${admin}"\n[ca]\n${files}\n`);
+    const node = `base_url = "https://ca.test"\n[database]\nurl = "sqlite://${pki.path('a.db')}"`;
+    const text = `${node}\n[admin]\nlisten_addr = "${admin}"\n[ca]\n${files}\n`;
+    writeFileSync(pki.path('akamu.toml'), text);
     const words = line.split(' ').map((word) => word.replace(/^@/, `${pki.directory}/`));
     return runCommand(['ca', ...words, '--config', pki.path('akamu.toml')]);
   }
@@ -231,6 +239,9 @@ test('import rejects a certificate that would break clients, and changes nothing
     [{ extensions: ['subjectKeyIdentifier=0102'] }, /another subjectKeyIdentifier/],
     [{ extensions: ['basicConstraints=CA:FALSE'] }, /may not sign certificates/],
     [{ extensions: ['policyConstraints=requireExplicitPolicy:0'] }, /no certificate policy/],
+    [{ extensions: ['extendedKeyUsage=emailProtection'] }, /clients would reject new certificates/],
+    [{ extensions: ['1.3.6.1.4.1.32473.9=critical,DER:05:00'] }, /unhandled critical extension/],
+    [{ extensions: ['nameConstraints=permitted;DNS:example'] }, /for ca.test .*subtree/],
   ];
   for (const [options, reason] of cases) {
     await host.request('', options);
@@ -291,15 +302,16 @@ test('a pending key cannot be imported once the cluster secret has been rotated'
   assert.throws(() => importableKeys(rotated, file), /before akamu cluster rekey/);
 });
 
-test('a revoked key is not requested, imported or renewed', async () => {
+test('a revoked key is not requested, imported or renewed, even while the server is down', async () => {
   const host = Host.under('revoked', {});
   await host.start();
   await host.request('', {});
   const { serial } = (await host.latest()).issuer.certificate;
   await host.succeeds(`root-list --root-key @root.key --revoke ${serial}`);
-  for (const line of ['csr', 'import @signed.pem', 'renew --root-key @root.key']) {
-    await host.refuses(line, /cannot be certified again/);
-  }
+  const lines = ['csr', 'import @signed.pem', 'renew --root-key @root.key'];
+  for (const line of lines) await host.refuses(line, /cannot be certified again/);
+  await host.stop();
+  for (const line of lines) await host.refuses(line, /cannot be certified again/);
 });
 
 test('a new root serves clients of either root, before and after the switch', async () => {

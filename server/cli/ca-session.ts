@@ -9,6 +9,7 @@ import { lasting } from '../../core/lib/time.ts';
 import type { Config } from '../../io/config/index.ts';
 import { toPem } from '../../io/files/pem.ts';
 import { dayOf, wrap } from '../../io/printable.ts';
+import { StoreError } from '../../io/store/store.ts';
 import { saveCertificates, saveKey } from '../ca/cert-file.ts';
 import { listSignerOf } from '../ca/chain.ts';
 import { chainDoubts } from '../ca/chain-doubts.ts';
@@ -25,10 +26,13 @@ import {
   type Proposal,
   verify,
 } from '../ca/proposal.ts';
+import { withRevocations } from '../ca/revoked-key.ts';
 import { CRL_LABEL } from '../ca/root-list.ts';
 import { latestOf, succession } from '../ca/succession.ts';
+import { tryLeaves } from '../ca/trial-leaves.ts';
 import { implausible } from '../host/build-date.ts';
-import { plainConfig } from '../node/authorities.ts';
+import { certifiedUrl, peekCaFiles, plainConfig } from '../node/authorities.ts';
+import { hostOf } from '../node/own-certificate.ts';
 import { keyName } from '../signer/about.ts';
 import { createSigner } from '../signer/open.ts';
 import { isListOf } from '../x509/crl-reader.ts';
@@ -97,8 +101,13 @@ export async function openSession(command: CaCommand): Promise<CaSession> {
   }
   const later = await laterFiles(command);
   const secret = hostSecret(command.config) ?? firstSecret(files.issuer.key);
-  if (later !== undefined) await requireCurrentSecret(command.config, secret);
-  return { ...command, later, secret, whole: succession(files, later ?? [], { secret }) };
+  const whole = succession(files, later ?? [], { secret });
+  if (later === undefined) {
+    const stored = await storedFiles(command);
+    return { ...command, later, secret, whole: withRevocations(whole, files, stored) };
+  }
+  await requireCurrentSecret(command.config, secret);
+  return { ...command, later, secret, whole };
 }
 
 /** Opens the key at `location`, or generates one there. `label` names the setting or option. */
@@ -120,11 +129,15 @@ export function newIntermediateKey(session: CaSession): CaKey {
 
 /** Verifies a change, then publishes it, or saves it to a file. */
 export async function install(session: CaSession, proposal: Proposal): Promise<Installed> {
-  const { ca, whole, later, values, context, door } = session;
+  const { config, ca, whole, later, values, context, door } = session;
   const hasNewKey = isNewKey(proposal, whole);
   const delayMs = delayIn(values, hasNewKey);
   if (hasNewKey) requireSuccessors(session);
   const next = verify(proposal, whole, door.nowMs);
+  const url = certifiedUrl(config, ca.id);
+  const ownName = url === undefined ? undefined : hostOf(url);
+  const { changesRoot = false } = proposal;
+  await tryLeaves({ current: latestOf(whole), next, changesRoot, ownName }, ca, door);
   const { certificate } = next.issuer;
   for (const { message, fix } of chainDoubts([certificate, ...next.above], door.nowMs)) {
     context.tell(`warning: ${message}; ${fix}\n`);
@@ -217,6 +230,17 @@ async function laterFiles({ config, ca }: CaCommand): Promise<readonly LaterFile
   } catch (error) {
     if (error instanceof AdminFailure && error.isDown) return undefined;
     throw error;
+  }
+}
+
+/** Root CRLs replicate through the database, so `cert_file` may not show that a key was revoked. */
+async function storedFiles({ config, ca, context }: CaCommand): Promise<readonly LaterFile[]> {
+  try {
+    return (await peekCaFiles(config.database)).filter((file) => file.ca === ca.id);
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    context.tell(paragraphs(`warning: cannot check whether the key was revoked: ${error.message}`));
+    return [];
   }
 }
 

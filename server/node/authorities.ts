@@ -9,13 +9,15 @@ import { constraintAgainst } from '../../core/contract/name-constraints.ts';
 import { toHex } from '../../core/lib/bytes.ts';
 import { certificateSpec } from '../../core/object/records.ts';
 import { defaultFirst } from '../../io/config/derived.ts';
-import type { CaConfig, Config } from '../../io/config/index.ts';
+import type { CaConfig, Config, DatabaseConfig } from '../../io/config/index.ts';
 import { clusterSecretFile } from '../../io/config/secret-file.ts';
+import { parseDatabaseUrl } from '../../io/config/setting/address.ts';
 import { isTokenUri } from '../../io/config/setting/token-uri.ts';
 import { readAnyPrivateKey } from '../../io/files/credentials.ts';
 import { fromPem } from '../../io/files/pem.ts';
 import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import type { Log } from '../../io/log.ts';
+import { type FoundRow, recordOf } from '../../io/store/row.ts';
 import type { Store } from '../../io/store/store.ts';
 import { type CertificateAuthority, type OpenedCa, openCa } from '../ca/ca.ts';
 import { firstSecret, readSecretFile } from '../ca/cluster-secret-file.ts';
@@ -30,7 +32,7 @@ import { caAddresses, heirAddresses } from './ca-addresses.ts';
 import { localCopy, sharedCopy } from './ca-copies.ts';
 import { hostOf } from './own-certificate.ts';
 import type { Authorities } from './policy.ts';
-import { databaseName } from './store.ts';
+import { databaseName, openReader } from './store.ts';
 
 /** The metadata entry `ca/ID` holds a CA's key IDs, separated by spaces. */
 const FACT = 'ca/';
@@ -62,11 +64,7 @@ export async function openAuthorities(
     const authority = openOne(config, ca, history, lineage, log);
     if (history.first === undefined) warnOfOtherKey(authority, lineage, log);
     secret ??= firstSecret(authority.issuer.key);
-    warnOfLimits(
-      authority,
-      ca.isDefault && isCertifiedHere(config) ? config.baseUrl : undefined,
-      log,
-    );
+    warnOfLimits(authority, certifiedUrl(config, ca.id), log);
     authorities.set(ca.id, authority);
   }
   warnOfNames(authorities, log);
@@ -76,6 +74,22 @@ export async function openAuthorities(
 /** All certificates and root CRLs added to any CA since it was created. */
 export async function readCaFiles(store: Pick<Store, 'select'>): Promise<CaFiles> {
   return (await store.select({ kind: 'ca-file', limit: PAGE })).map(caFileIn);
+}
+
+/** The same for a stopped node, without creating, locking or migrating its database. */
+export async function peekCaFiles(database: DatabaseConfig): Promise<CaFiles> {
+  const target = parseDatabaseUrl(database.url);
+  if (target?.kind === 'memory' || (target?.kind === 'sqlite' && !existsSync(target.path))) {
+    return [];
+  }
+  const reader = openReader(database);
+  try {
+    const sql = 'SELECT kind, id, origin, seq, fields FROM records WHERE kind = ?';
+    const rows = await reader.rows(sql, ['ca-file']);
+    return rows.map((row) => caFileIn(recordOf(...(row as FoundRow))));
+  } finally {
+    await reader.close();
+  }
 }
 
 /** Reloads the CAs of a running node. A CA that fails to load stays as it was. */
@@ -263,8 +277,10 @@ function warnOfNames(authorities: Authorities, log: Log): void {
   }
 }
 
-function isCertifiedHere({ tls }: Config): boolean {
-  return tls.enabled && tls.certFile === undefined;
+/** `base_url`, if this CA issues the server's own certificate. */
+export function certifiedUrl({ tls, ca, baseUrl }: Config, id: string): string | undefined {
+  const isDefault = ca.some((each) => each.id === id && each.isDefault);
+  return isDefault && tls.enabled && tls.certFile === undefined ? baseUrl : undefined;
 }
 
 /** The settings with which a CA's files are opened. */
