@@ -22,7 +22,7 @@ const MAX_LISTED = 500;
 /** The PEM label of a chain record (server/ca/chain-record.ts), which older nodes ignore. */
 export const CHAIN_LABEL = 'AKAMU CA CHAIN';
 
-/** Never deleted. `key` is the PEM of the issuing key, sealed under the CA's first key, in base64url. */
+/** Never deleted. `key` is the PEM of the issuing key, sealed under the cluster secret, in base64url. */
 export const CA_FILE = kind('ca-file', {
   fields: { made: field.first(object({ ca: text, atMs: time, pem: text, key: optional(text) })) },
   required: ['made'],

@@ -15,6 +15,7 @@ import {
   protectionOf,
   sealSecret,
   unsealSecret,
+  withoutTokens,
 } from '../signer/sealed-secret.ts';
 import type { Signer } from '../x509/signer.ts';
 import { CaError } from './config.ts';
@@ -58,7 +59,14 @@ export function readSecretFile(
 /** The file's content for a backup or an invitation, which must open without this node's token. */
 export function portableSecretFile(file: string, cas: KeySettings): string | undefined {
   const isSealed = existsSync(file) && blockIn(file).protection === 'token';
-  return isSealed ? encode(readSecretFile(file, cas)!, []) : readIfPresent(file);
+  return isSealed ? encode(readSecretFile(file, cas)!, withoutTokens(cas)) : readIfPresent(file);
+}
+
+/** The content of a secret file, encrypted if it is plain and a password is configured. */
+export function encryptedSecretText(text: string, cas: KeySettings): string {
+  const plain = fromPem(text).find(({ label }) => label === LABELS.none);
+  const saved = plain && decode(plain.der);
+  return saved === undefined ? text : encode(saved, withoutTokens(cas));
 }
 
 export function writeSecretFile(file: string, saved: SavedSecret, cas: KeySettings = []): void {

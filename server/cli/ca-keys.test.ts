@@ -1,13 +1,24 @@
-// `akamu ca encrypt`, and `akamu init` with a password. `akamu ca token` is tested in server/signer.
+// `akamu ca encrypt`, and the commands that write key files with a password.
+// `akamu ca token` is tested in server/signer.
 
-import { mkdtempSync, readFileSync, renameSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import {
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { fromPem } from '../../io/files/pem.ts';
 import { firstSecret, readSecretFile, writeSecretFile } from '../ca/cluster-secret-file.ts';
 import { caPaths } from '../ca/config.ts';
 import { loadIfPresent } from '../ca/files.ts';
+import { openStore } from '../node/store.ts';
 import { keyFileText, loadKeyFile } from '../signer/key-file.ts';
 import { runCommand } from './testing/command.ts';
 import { configAt, createCas, enter, filesIn, put } from './testing/node-directory.ts';
@@ -83,6 +94,44 @@ test('init generates a password, and the first start writes no plain key', async
   assert.ok(configAt().ca[0]!.requireEncryptedKey);
   createCas();
   assert.equal(plainSecretsIn('data'), []);
+});
+
+test('restore encrypts the files of a backup from before the password was set', async () => {
+  const passphrase = 'the backup passphrase';
+  enter(join(directory, 'saved'), { 'akamu.toml': '', passphrase });
+  createCas();
+  const secret = firstSecret(issuingKey());
+  writeSecretFile(SECRET, { secret, caKeyIds: [] });
+  const rootKey = loadKeyFile('data/ca/root-key.pem', {});
+  writeFileSync('data/ca/root-key.pem', fromPem(rootKey.toPem())[0]!.der);
+  await (await openStore(configAt().database, { mustExist: false })).close();
+  const backup = [join(directory, 'backup'), '--ca-files', 'passphrase'];
+  assert.is((await runCommand(['backup', ...backup])).code, 0);
+  const password = 'the first password';
+  enter(join(directory, 'restored'), { 'akamu.toml': PROTECTED, passphrase, password });
+  const { code, err } = await runCommand(['restore', ...backup]);
+  assert.is(code, 0, err);
+  assert.equal(plainSecretsIn('data'), []);
+  assert.is(firstSecret(issuingKey()).fingerprint, secret.fingerprint);
+  assert.is(loadKeyFile('data/ca/root-key.pem', configAt().ca[0]!).toPem(), rootKey.toPem());
+  assert.is(readSecretFile(SECRET, configAt().ca)!.secret.fingerprint, secret.fingerprint);
+});
+
+test('a node that joins gets no plain key, and is told to move the password', async () => {
+  const passphrase = 'the invitation passphrase';
+  const text = `[admin]\nlisten_addr = "unix:${directory}/none.sock"\n${PROTECTED}`;
+  enter(join(directory, 'host'), { 'akamu.toml': text, passphrase, password: 'the password' });
+  createCas();
+  const secret = firstSecret(issuingKey()).rotate(new Uint8Array(32));
+  writeSecretFile(SECRET, { secret, caKeyIds: [] }, configAt().ca);
+  const options = ['--passphrase-file', 'passphrase', '--address'];
+  const invited = await runCommand(['cluster', 'invite', ...options, '127.0.0.1']);
+  assert.is(invited.code, 0, invited.err);
+  enter(join(directory, 'guest'), { passphrase });
+  const line = ['cluster', 'join', '../host/akamu.invite', ...options, '127.0.0.2'];
+  assert.match((await runCommand(line)).err, 'move it out of data/');
+  assert.equal(plainSecretsIn('data'), []);
+  assert.is(readSecretFile(SECRET, configAt().ca)!.secret.fingerprint, secret.fingerprint);
 });
 
 test.after(() => {

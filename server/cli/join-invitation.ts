@@ -58,6 +58,12 @@ export async function join(values: OptionValues, context: Context): Promise<Exit
     const setting = printable(path.join('.'));
     context.tell(`${setting} comes from ${describeSource(from)}: set it on this host too\n`);
   }
+  for (const password of new Set(config.ca.flatMap((ca) => ca.keyPasswordFile ?? []))) {
+    context.tell(
+      `warning: ${password} is the password of the keys;\n` +
+        'move it out of data/, and update key_password_file\n',
+    );
+  }
   context.tell(
     `next: delete the invitation, and run: ${program} serve${file.option}\n` +
       `or, as root: ${program} service install${file.option}\n`,

@@ -19,8 +19,9 @@ import {
   writeBackup,
 } from '../../io/store/sql/sqlite-backup.ts';
 import type { Store } from '../../io/store/store.ts';
-import { portableSecretFile } from '../ca/cluster-secret-file.ts';
+import { encryptedSecretText, portableSecretFile } from '../ca/cluster-secret-file.ts';
 import { readIfPresent, settle, writePending } from '../ca/durable-files.ts';
+import { encryptedKeyText } from '../signer/key-file.ts';
 import { databasePlace, openSnapshot, openStore } from './store.ts';
 
 /** RFC 7914: 128 MiB and some tenths of a second for each guess. */
@@ -121,6 +122,8 @@ interface CaFile {
   readonly name: string;
   readonly path: string;
   readonly mode: number;
+  /** Applies the configured password, which the backup may predate. */
+  readonly encrypt?: (content: string) => string;
 }
 
 /** No CA can have these ids. */
@@ -128,16 +131,21 @@ const LOG_KEY = '.log/key';
 const SECRET = '.cluster/secret';
 
 function filesOf(config: Places): readonly CaFile[] {
-  const files = config.ca.flatMap(({ id, keyFile, certFile, rootKeyFile, rootCertFile }) => [
-    { name: `${id}/key`, path: keyFile, mode: PRIVATE },
-    { name: `${id}/cert`, path: certFile, mode: certFile === keyFile ? PRIVATE : PUBLIC },
-    { name: `${id}/root-key`, path: rootKeyFile, mode: PRIVATE },
-    { name: `${id}/root-cert`, path: rootCertFile, mode: PUBLIC },
-  ]);
+  const files = config.ca.flatMap((ca): readonly CaFile[] => {
+    const { id, keyFile, certFile, rootKeyFile, rootCertFile } = ca;
+    const key = { mode: PRIVATE, encrypt: (content: string) => encryptedKeyText(content, ca) };
+    return [
+      { name: `${id}/key`, path: keyFile, ...key },
+      { name: `${id}/cert`, path: certFile, ...(certFile === keyFile ? key : { mode: PUBLIC }) },
+      { name: `${id}/root-key`, path: rootKeyFile, ...key },
+      { name: `${id}/root-cert`, path: rootCertFile, mode: PUBLIC },
+    ];
+  });
+  const encrypt = (content: string) => encryptedSecretText(content, config.ca);
   return [
     ...files.filter(({ path }) => !isTokenUri(path)),
     { name: LOG_KEY, path: logKeyFile(config), mode: PRIVATE },
-    { name: SECRET, path: clusterSecretFile(config), mode: PRIVATE },
+    { name: SECRET, path: clusterSecretFile(config), mode: PRIVATE, encrypt },
   ];
 }
 
@@ -183,11 +191,11 @@ function missingFiles(
     const id = stranger.split('/')[0];
     throw new OperatorError(`the backup contains CA "${id}", which is not in the config file`);
   }
-  return wanted.flatMap(({ name, path, mode }) => {
+  return wanted.flatMap(({ name, path, mode, encrypt }) => {
     const content = saved.get(name);
     const present = readIfPresent(path);
     if (content === undefined || present === content) return [];
-    if (present === undefined) return [{ path, content, mode }];
+    if (present === undefined) return [{ path, content: encrypt?.(content) ?? content, mode }];
     // It may have been rotated since the backup. The next start checks that it fits the database.
     if (name === SECRET) return [];
     throw new OperatorError(`${path} already exists with different contents; move it away`);

@@ -3,6 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../core/testing/skip.ts';
+import { encryptWithPassword } from '../../io/crypto/pbes2.ts';
+import { toPem } from '../../io/files/pem.ts';
 import { openssl, path, succeeds } from '../ca/testing/openssl.ts';
 import { generateCaKey } from '../x509/keys.ts';
 import { keyFileText } from './key-file.ts';
@@ -25,6 +27,12 @@ test('an encrypted key keeps its secrets, also an ML-DSA key', () => {
     openSigner(stored('ml.pem', keyFileText(other, access)), access)!.seed(),
     other.seed(),
   );
+});
+
+test('random bytes from a wrong password are reported as a wrong password', () => {
+  const der = encryptWithPassword(Buffer.from('----- not DER'), PASSWORD);
+  const file = stored('garbled.pem', toPem('ENCRYPTED PRIVATE KEY', der));
+  assert.throws(() => openSigner(file, access), /cannot be decrypted with the password/);
 });
 
 test('legacy PEM, DER and other ciphers are read, however the files were saved', () => {

@@ -2,9 +2,9 @@
 // Invariant: where a password is configured, a key is never written unencrypted.
 
 import { createPrivateKey } from 'node:crypto';
-import { isDer } from '../../io/crypto/der-reader.ts';
 import { decryptWithPassword, encryptWithPassword } from '../../io/crypto/pbes2.ts';
 import { readAnyPrivateKey } from '../../io/files/credentials.ts';
+import { knownDer, valuesIn } from '../../io/files/der-kind.ts';
 import { FileError } from '../../io/files/operator-file.ts';
 import { requireLength } from '../../io/files/passphrase.ts';
 import { fromPem, toPem } from '../../io/files/pem.ts';
@@ -14,6 +14,8 @@ import { about } from './about.ts';
 import { type KeyAccess, passwordFileOf, readPassword, SET_PASSWORD } from './password.ts';
 
 const ENCRYPTED = 'ENCRYPTED PRIVATE KEY';
+/** A block with headers is encrypted in the legacy format. */
+const PLAIN_BLOCK = /-----BEGIN ((?:EC |RSA )?PRIVATE KEY)-----[^:]*?-----END \1-----\s*/g;
 
 /** Throws an OperatorError; a FileError if the problem is the key file itself. */
 export function loadKeyFile(file: string, access: KeyAccess): CaKey {
@@ -41,6 +43,24 @@ export function keyFileText(key: CaKey, access: KeyAccess): string {
   return toPem(ENCRYPTED, encryptWithPassword(fromPem(key.toPem())[0]!.der, password));
 }
 
+/** The content of a key file (one character per byte), with a plain key encrypted if it should be. */
+export function encryptedKeyText(content: string, access: KeyAccess): string {
+  if (passwordFileOf(access) === undefined && !access.requireEncryptedKey) return content;
+  const encrypt = (pem: string): string | undefined => {
+    const reading = readCaKey(pem);
+    return reading.ok ? keyFileText(reading.value, access) : undefined;
+  };
+  const ofDer = pemOfKey(Buffer.from(content, 'latin1'));
+  if (ofDer !== undefined) return encrypt(ofDer) ?? content;
+  return content.replace(PLAIN_BLOCK, (block) => encrypt(block) ?? block);
+}
+
+/** Undefined unless the bytes are just a private key in DER. */
+function pemOfKey(bytes: Uint8Array): string | undefined {
+  const known = valuesIn(bytes).length === 1 ? knownDer(bytes) : undefined;
+  return known?.kind === 'private key' ? toPem(known.label, bytes) : undefined;
+}
+
 function decrypt(file: string, pem: string, access: KeyAccess): string {
   const passwordFile = passwordFileOf(access);
   // The code tells `config check` that the service may have a credential that this user lacks.
@@ -57,7 +77,7 @@ function decrypt(file: string, pem: string, access: KeyAccess): string {
 function decrypted(pem: string, passphrase: string): string | undefined {
   const content = decryptWithPassword(fromPem(pem)[0]!.der, passphrase);
   if (content === 'wrong password') return undefined;
-  if (content !== 'other format') return isDer(content) ? toPem('PRIVATE KEY', content) : undefined;
+  if (content !== 'other format') return pemOfKey(content);
   try {
     return createPrivateKey({ key: pem, passphrase }).export({
       type: 'pkcs8',

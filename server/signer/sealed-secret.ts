@@ -28,6 +28,11 @@ export function protectionOf(cas: KeySettings): Protection {
   return passwordFilesOf(cas).length > 0 ? 'password' : 'none';
 }
 
+/** The same settings for a host that may lack the tokens: only the passwords remain. */
+export function withoutTokens(cas: KeySettings): KeySettings {
+  return cas.map((ca) => ({ ...ca, keyFile: '' }));
+}
+
 /** Seals with `protectionOf(cas)`. Throws an OperatorError. */
 export function sealSecret(content: Uint8Array, cas: KeySettings): Uint8Array {
   const [[token], [passwordFile]] = [tokensOf(cas), passwordFilesOf(cas)];

@@ -141,6 +141,9 @@ function suite(): void {
     // It outlives the key.
     const next = [{ keyFile: token.uri('ed25519') }];
     assert.is(readSecretFile(file, next)!.secret.fingerprint, secret.fingerprint);
+    const keyPasswordFile = join(directory, 'password');
+    writeFileSync(keyPasswordFile, 'the password of the root key');
+    assert.match(portableSecretFile(file, [{ ...cas[0]!, keyPasswordFile }])!, 'BEGIN ENCRYPTED');
     writeFileSync(file, portableSecretFile(file, cas)!);
     assert.is(readSecretFile(file)!.secret.fingerprint, secret.fingerprint);
   });

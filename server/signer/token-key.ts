@@ -121,7 +121,7 @@ function tokenKey(token: Token, verifier: Verifier, name: string): TokenKey {
       if (seed !== null) return Buffer.from(seed, 'base64url');
       throw new OperatorError(
         `${name} has not been prepared for Akamu; run "akamu ca token --import FILE" if this key ` +
-          'was ever used as a key file, or else "akamu ca token"',
+          'was ever used as a key file, or else "akamu ca token --adopt"',
       );
     },
     keepSeed: (value) => {

@@ -26,7 +26,7 @@ export const CA: Keys<CaConfig> = {
     doc:
       'Private key of the intermediate CA, which signs certificates: a file, or a pkcs11: URI ' +
       'for a key in an HSM. If neither the key nor cert_file exists, Akamu creates both.',
-    breaks: 'All nodes need the same key, because they also use it to authenticate each other.',
+    breaks: 'All nodes need the same key.',
   },
   key_password_file: {
     type: 'text',
