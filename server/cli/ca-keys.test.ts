@@ -51,7 +51,9 @@ test('encrypt protects both keys and the cluster secret, and changes the passwor
 
   put({ old: 'the first password', password: 'the second password' });
   const before = filesIn('data');
-  assert.match((await runCommand(['ca', 'encrypt'])).err, 'cannot be decrypted');
+  assert.match((await runCommand(['ca', 'encrypt'])).err, /decrypted .* --old-password-file FILE/);
+  const wrong = await runCommand(['ca', 'encrypt', '--old-password-file', 'akamu.toml']);
+  assert.match(wrong.err, /password in \S*password or akamu.toml; /);
   assert.equal(filesIn('data'), before);
   assert.is((await runCommand(['ca', 'encrypt', '--old-password-file', 'old'])).code, 0);
   assert.is(firstSecret(issuingKey()).fingerprint, secret.fingerprint);

@@ -15,7 +15,7 @@ import { readSecretFile, writeSecretFile } from '../ca/cluster-secret-file.ts';
 import { caPaths } from '../ca/config.ts';
 import { replaceFile } from '../ca/durable-files.ts';
 import { about, keyName } from '../signer/about.ts';
-import { keyFileText, loadKeyFile } from '../signer/key-file.ts';
+import { keyFileText, loadKeyFile, WRONG_PASSWORD } from '../signer/key-file.ts';
 import { type KeyAccess, passwordFileOf, SET_PASSWORD } from '../signer/password.ts';
 import { importTokenKey, openTokenKey } from '../signer/token-key.ts';
 import type { CaKey } from '../x509/keys.ts';
@@ -39,7 +39,7 @@ export function encryptKeys(values: OptionValues, context: Context): Promise<Exi
       );
     }
     const texts = files.map(
-      (file) => keyFileText(loadWithAny(file, [...old, ca]), ca) + certificatesIn(file),
+      (file) => keyFileText(loadToEncrypt(file, ca, oldFile), ca) + certificatesIn(file),
     );
     const secretFile = clusterSecretFile(config);
     const secret = readSecretFile(secretFile, [...old, ...config.ca]);
@@ -107,6 +107,17 @@ function copyInto(uri: string, key: CaKey): void {
     'this key was prepared with --adopt, which does not fit its key file; delete its data ' +
       'object "akamu seed ..." from the token, and try again',
   );
+}
+
+/** The password file may already hold the new password, so a mismatch points to the old one. */
+function loadToEncrypt(file: string, ca: KeyAccess, oldFile: string | undefined): CaKey {
+  try {
+    return loadWithAny(file, oldFile === undefined ? [ca] : [{ keyPasswordFile: oldFile }, ca]);
+  } catch (error) {
+    if (!(error instanceof FileError && error.complaint.startsWith(WRONG_PASSWORD))) throw error;
+    const complaint = oldFile === undefined ? error.complaint : `${error.complaint} or ${oldFile}`;
+    throw new FileError(file, complaint, 'pass its current password with --old-password-file FILE');
+  }
 }
 
 /** Reads a key file, plain or encrypted, with the first password that fits. */

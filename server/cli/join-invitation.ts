@@ -52,7 +52,7 @@ export async function join(values: OptionValues, context: Context): Promise<Exit
   const failure = file.write(text);
   if (failure) throw new OperatorError(failure);
   for (const { path } of [...files, file]) context.tell(`wrote ${path}\n`);
-  context.tell(`this node will serve ${config.baseUrl}; other nodes will connect to ${address}\n`);
+  context.tell(`this node will serve ${config.baseUrl}\nother nodes will connect to ${address}\n`);
   for (const { path, source: from } of config.externalSecrets) {
     if (!('env' in from)) continue;
     const setting = printable(path.join('.'));

@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert';
 import { readConfig } from '../../io/config/index.ts';
 import { starterConfig } from '../../io/config/starter.ts';
 import {
+  constraintsQuestion,
   hostQuestion,
   houseOf,
   nameQuestion,
@@ -43,6 +44,13 @@ test('a house is called by its domain', () => {
   assert.is(houseOf('acme.corp.example'), 'corp.example');
   assert.is(houseOf('ca.example'), 'ca.example');
   assert.is(houseOf('10.1.2.3'), 'Private');
+});
+
+test('the example of name constraints is a valid answer', () => {
+  for (const host of ['localhost', 'ca', 'ca.example.com', '10.1.2.3', '::1']) {
+    const question = constraintsQuestion(host);
+    accepted({ ...question, proposal: question.text.split('For example: ')[1]! });
+  }
 });
 
 test.run();

@@ -73,13 +73,19 @@ export function nameQuestion(host: string): Question<string> {
   };
 }
 
+function exampleConstraints(host: string): string {
+  if (parseNetwork(host)) return `example.com, ${host}`;
+  const domain = houseOf(host);
+  return `${includesHost(domain, host) ? domain : host}, 10.0.0.0/8`;
+}
+
 /** The CA must be able to certify its own host. */
 export function constraintsQuestion(host: string): Question<readonly string[]> {
   return {
     text:
       'Limit the CA to certain domains and networks (name constraints)? Then even a\n' +
       'stolen CA key cannot impersonate other sites, but adding a name takes a new\n' +
-      `root CA. For example: ${parseNetwork(host) ? `example.com, ${host}` : `${houseOf(host)}, 10.0.0.0/8`}`,
+      `root CA. For example: ${exampleConstraints(host)}`,
     proposal: NONE,
     read: (answer) => {
       const names = listIn(answer.toLowerCase());

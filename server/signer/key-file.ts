@@ -17,6 +17,8 @@ const ENCRYPTED = 'ENCRYPTED PRIVATE KEY';
 /** A block with headers is encrypted in the legacy format. */
 const PLAIN_BLOCK = /-----BEGIN ((?:EC |RSA )?PRIVATE KEY)-----[^:]*?-----END \1-----\s*/g;
 
+export const WRONG_PASSWORD = 'cannot be decrypted with the password in';
+
 /** Throws an OperatorError; a FileError if the problem is the key file itself. */
 export function loadKeyFile(file: string, access: KeyAccess): CaKey {
   const { pem, isEncrypted } = readAnyPrivateKey(file);
@@ -70,7 +72,7 @@ function decrypt(file: string, pem: string, access: KeyAccess): string {
     about(file, () => readPassword(passwordFile)),
   );
   if (plain !== undefined) return plain;
-  const complaint = `cannot be decrypted with the password in ${passwordFile}`;
+  const complaint = `${WRONG_PASSWORD} ${passwordFile}`;
   throw new FileError(file, complaint, 'put the right password on the first line of that file');
 }
 
