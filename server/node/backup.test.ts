@@ -146,7 +146,7 @@ test('files of a CA are saved under a passphrase and put where they are missing'
     for (const name of ['key.pem', 'log-key.pem', 'akamu.db']) rmSync(path(name));
     writeFileSync(path('wrong'), 'incorrect horse');
     const refused = await akamu('restore', path('b'), '--ca-files', path('wrong'));
-    assert.match(refused.err, 'wrong passphrase for this backup');
+    assert.match(refused.err, 'wrong passphrase for this backup; use the one');
     assert.not(existsSync(path('akamu.db')), 'nothing was begun');
     const restored = await akamu('restore', path('b'), '--ca-files', path('secret'));
     assert.is(restored.code, 0, restored.err);

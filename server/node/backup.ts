@@ -169,7 +169,10 @@ function unsealFiles(
   if (sealed === undefined) throw new OperatorError('this backup contains no CA files');
   const key = keyOf(passphrase, sealed.subarray(0, SALT_BYTES));
   const content = unseal(key, CONTEXT, sealed.subarray(SALT_BYTES));
-  if (content === undefined) throw new OperatorError('wrong passphrase for this backup');
+  if (content === undefined)
+    throw new OperatorError(
+      'wrong passphrase for this backup; use the one given to akamu backup --ca-files',
+    );
   return new Map(JSON.parse(Buffer.from(content).toString()));
 }
 
