@@ -7,6 +7,7 @@ import { REVOCATION_REASONS, reasonName } from '../../core/object/revocation-rea
 import { AdminFailure, askAdmin } from './admin-client.ts';
 import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { misused, SERIAL_DIGITS, serialFrom } from './found.ts';
+import { messageText } from './layout.ts';
 import { read, show, withConfig } from './server-command.ts';
 
 interface Revoked {
@@ -58,7 +59,7 @@ export async function revokeCertificate(values: OptionValues, context: Context):
         throw new AdminFailure(`certificate not found; ${fix}`);
       },
     );
-    show(values, context, read<Revoked>(answer, 'serial'), revokedText, context.tell);
+    show(values, context, read<Revoked>(answer, 'serial'), revokedText, wrapping(context));
   });
 }
 
@@ -82,7 +83,7 @@ export async function revokeKey(values: OptionValues, context: Context): Promise
       `/admin/eab/${encodeURIComponent(kid)}/revoke`,
       {},
     );
-    show(values, context, read<Withdrawn>(answer, 'kid'), withdrawnText, context.tell);
+    show(values, context, read<Withdrawn>(answer, 'kid'), withdrawnText, wrapping(context));
   });
 }
 
@@ -133,6 +134,10 @@ function withdrawnText({ kid, usedBy, changed }: Withdrawn): string {
       : `account ${usedBy} registered with it and stays active, without any grants; to deactivate it, run: ` +
         `akamu account deactivate ${usedBy}`;
   return `EAB key ${kid} is revoked${already(changed)}${user}\n`;
+}
+
+function wrapping({ tell, isTerminal }: Context): Context['tell'] {
+  return (text) => tell(messageText(text.trimEnd(), isTerminal));
 }
 
 /** The suffix of the result message. */

@@ -3,7 +3,7 @@
 
 import { AdminFailure, type AskedServer, askAdmin } from './admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
-import { columns, definitions, WIDTH } from './layout.ts';
+import { columns, definitions, messageText, WIDTH } from './layout.ts';
 import { show } from './server-command.ts';
 
 export interface Found<T> {
@@ -125,7 +125,7 @@ export function facts(rows: readonly (readonly [name: string, value: string | nu
 }
 
 export function misused(context: Context, message: string): ExitCode {
-  context.tell(`${message}\n`);
+  context.tell(messageText(message, context.isTerminal));
   return EXIT.usage;
 }
 

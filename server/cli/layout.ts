@@ -34,6 +34,16 @@ export function folded(line: string, isTerminal: boolean): string {
   return isTerminal ? wrap(line, WIDTH - 2).join('\n  ') : line;
 }
 
+/** Ends a message with a newline. A terminal gets it wrapped, except for a command to copy. */
+export function messageText(message: string, isTerminal: boolean): string {
+  const lines = message.split('\n').map((line) => {
+    if (!isTerminal || line.length <= WIDTH || line.startsWith(' ')) return line;
+    const [prose = '', ...command] = line.split(/(?<=\brun:) /);
+    return [folded(prose, true), ...command].join('\n  ');
+  });
+  return `${lines.join('\n')}\n`;
+}
+
 /** Longer cells are rare, and shift only the rest of their own row. */
 const WIDEST = 32;
 

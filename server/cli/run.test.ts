@@ -8,6 +8,7 @@ import { exampleConfig } from '../../io/config/index.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { Context as CommandContext } from './command.ts';
 import { COMMANDS } from './commands.ts';
+import { messageText } from './layout.ts';
 import { programVersion, runCommandLine } from './run.ts';
 import { type CommandRun, runCommand } from './testing/command.ts';
 
@@ -39,6 +40,18 @@ function calledAs({ words, argument }: (typeof COMMANDS)[number]): string {
   const about = argument ? [argument.name + (argument.isList ? '...' : '')] : [];
   return ['akamu', ...words, ...about].join(' ');
 }
+
+test('errors are wrapped on a terminal only, and a command to copy stays on one line', async () => {
+  const missing = ['cert', 'sign', 'a rather long name of a file that does not exist.csr'];
+  for (const args of [missing, ['revoke', 'a.crt'], ['cert', 'revoke', 'ab'.repeat(16)]]) {
+    const [piped, shown] = [await runCommand(args), await runCommand(args, { isTerminal: true })];
+    assert.match(piped.err, /.{81}/);
+    assert.not.match(shown.err, /.{81}/);
+    assert.is(shown.err.replace(/\s+/g, ' '), piped.err.replace(/\s+/g, ' '));
+  }
+  const text = messageText(`${'word '.repeat(13)}run: akamu audit list --text lab`, true);
+  assert.match(text, /run:\n {2}akamu audit list --text lab\n$/);
+});
 
 test('a wrong command line exits with 2, on standard error, and names the help', async () => {
   assert.equal(await akamu(['config', 'chekc']), {

@@ -8,7 +8,7 @@ import { type Command, type Context, EXIT, type ExitCode } from './command.ts';
 import { type CommandLine, commandOf, parseCommandLine } from './command-line.ts';
 import { COMMANDS } from './commands.ts';
 import { helpText, usageOf } from './help.ts';
-import { painter } from './layout.ts';
+import { messageText, painter } from './layout.ts';
 import { withServiceConfig } from './service-config.ts';
 
 /** `args` without the interpreter and the program. */
@@ -37,14 +37,14 @@ export async function runCommandLine(
 function mistakeText(
   { words, message, isGuessed }: CommandLine & { readonly kind: 'mistake' },
   commands: readonly Command[],
-  { hasColors }: Context,
+  { hasColors, isTerminal }: Context,
 ): string {
   const paint = painter(hasColors.tell);
   const isLost = !isGuessed && commandOf(words, commands) === undefined;
   const above = isLost
     ? helpText(words, commands, paint)
     : `Usage: ${usageOf(words, commands)}\nHelp:  ${['akamu', ...words, '--help'].join(' ')}\n`;
-  return `${above}\n${paint('trouble', 'akamu:')} ${message}\n`;
+  return `${above}\n${messageText(`${paint('trouble', 'akamu:')} ${message}`, isTerminal)}`;
 }
 
 async function runCommand(
@@ -54,7 +54,8 @@ async function runCommand(
   try {
     return await command.run(withServiceConfig(command, values, context), context, rest);
   } catch (error) {
-    context.tell(`akamu ${command.words.join(' ')}: ${accountOf(error)}\n`);
+    const message = `akamu ${command.words.join(' ')}: ${accountOf(error)}`;
+    context.tell(messageText(message, context.isTerminal));
     return EXIT.failure;
   }
 }

@@ -12,6 +12,7 @@ import {
 import { plainJson, printableData } from '../../io/printable.ts';
 import { AdminFailure, type AskedServer } from './admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
+import { messageText } from './layout.ts';
 import { remoteOf } from './remote.ts';
 
 /** Runs with the configuration. Failures that name their fix are printed, not thrown. */
@@ -33,7 +34,7 @@ export async function withConfig(
     return EXIT.ok;
   } catch (error) {
     if (!(error instanceof AdminFailure)) throw error;
-    context.tell(`${command}: ${error.message}\n`);
+    context.tell(messageText(`${command}: ${error.message}`, context.isTerminal));
     return EXIT.failure;
   }
 }
