@@ -111,6 +111,7 @@ test('a profile sets the validity and the key types, and a restricted one must n
     [90, 7, 365, 365],
   );
   denied(issue(rig, { days: 91 }), /maximum validity is 90 days/);
+  assert.match(issue(rig, { days: 91 }).body['fix'], /^request fewer days/);
   denied(issue(rig, { profile: 'closed' }), /not allowed to use the profile/);
   denied(issue(rig, { profile: 'none' }), /unknown profile/);
   const key = { ...commandOf().key, keyType: 'rsa:2048' };

@@ -179,7 +179,10 @@ function issuerOf(tx: Transaction, { profile, ca: given, cas }: ManualCommand) {
   const scope = id === undefined ? undefined : { ca: id };
   const isOffered = scope && (offersDefault(policy, scope) || profilesIn(policy, scope).length > 0);
   if (scope && !(isOffered && isWithin(cas, scope.ca))) {
-    throw problem('malformed', `the CA "${id}" does not exist, or has no profile`);
+    throw problem(
+      'malformed',
+      `the CA "${id}" does not exist, or has no profile; check its ID, or define a profile for it`,
+    );
   }
   const choice = chosenProfile({ tx, policy, ...(scope && { scope }) }, MANUAL_ACCOUNT, profile);
   const ca = caOfChoice(policy, choice);
@@ -195,7 +198,7 @@ function issuerOf(tx: Transaction, { profile, ca: given, cas }: ManualCommand) {
 function periodOf(ca: CaPolicy, days: number | undefined, nowMs: number) {
   const validityMs = days === undefined ? ca.validityMs : days * DAY_MS;
   if (!(validityMs > 0 && validityMs <= ca.validityMs)) {
-    const detail = `the maximum validity is ${lasting(ca.validityMs)}; a profile can allow more`;
+    const detail = `the maximum validity is ${lasting(ca.validityMs)}; request fewer days, or choose a profile that allows more`;
     throw problem('malformed', detail);
   }
   const period = readPeriod({ ...ca, validityMs }, {}, nowMs);
@@ -221,6 +224,9 @@ function refusalFor(error: unknown): Refusal {
   if (type === 'serverInternal' || type === 'dns') {
     return refusal('unavailable', message, 'no certificate was issued; retry, or use another node');
   }
+  // These may already end with a fix.
+  const at = type === 'badCSR' || type === 'malformed' ? message.lastIndexOf('; ') : -1;
+  if (at > 0) return refusal('issuance_denied', message.slice(0, at), message.slice(at + 2));
   return refusal('issuance_denied', message, FIXES.get(type) ?? 'change the request');
 }
 

@@ -166,12 +166,17 @@ function commandFor(
 ): { readonly command: ManualCommand; readonly ignored: readonly string[] } {
   const der = valid(findCsr(toUtf8(text)), 'use the whole CSR, exactly as the device wrote it');
   const csr = valid(readManualCsr(der), 'create a new CSR on the device');
-  const added = names.map((name) => valid(readName(name), 'correct the name'));
+  const added = names.map((name) => {
+    const fix = /[:/]/.test(name)
+      ? 'give only the host, without a scheme, port or path'
+      : 'correct the name';
+    return valid(readName(name), fix);
+  });
   const identifiers = replaceNames ? added : [...csr.names, ...added];
   const ignored = replaceNames ? [] : csr.ignored;
   if (identifiers.length === 0) {
     const unusable = ignored.length === 0 ? '' : ` (cannot use ${ignored.join(', ')})`;
-    const fix = 'add the host name or IP address that clients connect to';
+    const fix = 'add the host name or IP address that clients connect to (CLI: --name)';
     throw new Mistake(`the certificate would have no names${unusable}`, fix);
   }
   const { spkiHash, thumbprint, keyType } = csr;

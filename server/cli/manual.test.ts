@@ -52,6 +52,7 @@ test('a signed CSR is replicated, audited, logged, watched for expiry and revoca
     const [jane, auditor] = [await create('jane', 'ca_ra'), await create('joe', 'auditor')];
     assert.match((await akamu(a, auditor, 'cert', 'sign', file)).err, /requires the ca_ra role/);
     const args = ['cert', 'sign', file, '--name', 'ilo', '--name', '192.0.2.7', '--days', '10'];
+    assert.match((await akamu(a, jane, ...args, '-o', `${file}.pfx`)).err, /the output is PEM/);
     const preview = await akamu(a, jane, ...args, '--dry-run');
     assert.match(preview.out, /names +ilo, ilo\.example\.com, 192\.0\.2\.7\n/);
     const { out, err, code } = await akamu(a, jane, ...args);
@@ -82,7 +83,10 @@ test('a signed CSR is replicated, audited, logged, watched for expiry and revoca
       return entries.some((entry: Loose) => entry['der'] === certificate.raw.toString('base64'));
     });
     assert.is((await akamu(b, jane, 'revoke', serial, '--reason', 'keyCompromise')).code, 0);
-    assert.match((await akamu(b, jane, 'cert', 'sign', file)).err, /compromised/);
+    assert.match(
+      (await akamu(b, jane, 'cert', 'sign', file)).err,
+      /compromised; generate a new key\n$/,
+    );
   }));
 
 test('a created key goes to private files only, and no file is overwritten by accident', () =>
@@ -106,6 +110,9 @@ test('a created key goes to private files only, and no file is overwritten by ac
     assert.match((await create('nas.pem')).err, /nas\.key: already exists/);
     assert.match((await create('none/nas.crt')).err, /directory is missing/);
     assert.match((await create('x.crt', 'not a name')).err, /not a valid DNS name/);
+    assert.match((await create('x.crt', 'https://nas/')).err, /without a scheme, port or path/);
+    assert.match((await create('x.der')).err, /x\.der: the output is PEM/);
+    assert.match((await create('x.p12', '--format', 'pem')).err, /x\.p12: the output is PEM/);
     assert.is((await create('x.crt', '--format', 'jks')).code, 2);
     assert.not.ok(existsSync(join(out, 'x.key')));
     assert.is((await api.ok('GET', '/admin/certs'))['items'].length, 1);

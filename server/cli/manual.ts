@@ -36,6 +36,7 @@ import { read, show, withConfig } from './server-command.ts';
 
 const PUBLIC = 0o644;
 const PRIVATE = 0o600;
+const PKCS12_NAME = /\.(?:p12|pfx)$/i;
 
 export async function signCsr(values: OptionValues, context: Context): Promise<ExitCode> {
   const command = 'akamu cert sign';
@@ -48,7 +49,10 @@ export async function signCsr(values: OptionValues, context: Context): Promise<E
   const names = listOption(values, 'name');
   const body = { csr, names, replaceNames: values.has('replace-names'), ...terms };
   const out = textOption(values, 'out');
-  if (out !== undefined) requireWritable(out, values);
+  if (out !== undefined) {
+    requireFittingName(out, 'pem');
+    requireWritable(out, values);
+  }
   return withConfig(command, values, context, async (server) => {
     if (values.has('dry-run')) {
       const answer = await askAdmin(server, 'POST', '/admin/certs/preview', body);
@@ -79,7 +83,10 @@ export async function createCertificate(values: OptionValues, context: Context):
   const password = passwordFile === undefined ? newPassphrase() : readPassphrase(passwordFile);
   const fault = passwordFault(password);
   if (fault !== undefined) throw new OperatorError(`${fault}; change it in ${passwordFile}`);
-  for (const path of [out, keyOut]) if (path !== undefined) requireWritable(path, values);
+  for (const path of keyOut === undefined ? [out] : [out, keyOut]) {
+    requireFittingName(path, format);
+    requireWritable(path, values);
+  }
   return withConfig(command, values, context, async (server) => {
     const key = await newKey(keyType);
     const signed = await sign(server, { csr: key.csrPem, names, ...terms });
@@ -126,7 +133,7 @@ function termsOf(values: OptionValues): object | string {
 /** What `cert create` generates and where it goes, or an error message. */
 function outputOf(values: OptionValues, name: string) {
   const [given, keyGiven] = [textOption(values, 'out'), textOption(values, 'key-out')];
-  const implied = /\.(?:p12|pfx)$/i.test(given ?? '') ? 'pkcs12' : 'pem';
+  const implied = PKCS12_NAME.test(given ?? '') ? 'pkcs12' : 'pem';
   const format = KEY_FORMATS.find((each) => each === (textOption(values, 'format') ?? implied));
   if (format === undefined) return `--format must be one of ${KEY_FORMATS.join(', ')}`;
   const keyType = KEY_TYPES.find((each) => each === textOption(values, 'key-type'));
@@ -139,6 +146,19 @@ function outputOf(values: OptionValues, name: string) {
   const out = given ?? `${name.replace(/[^\p{L}\d.@-]/gu, '_')}.${isPem ? 'crt' : 'p12'}`;
   const keyOut = isPem ? (keyGiven ?? `${out.replace(/\.(?:crt|cer|pem)$/i, '')}.key`) : undefined;
   return { format, keyType, out, keyOut, passwordFile };
+}
+
+/** A device that is given PEM in a file named `.der` or `.p12` rejects it without saying why. */
+function requireFittingName(path: string, format: string): void {
+  if (format !== 'pem') return;
+  const reason = 'the output is PEM, but this extension means another format';
+  if (PKCS12_NAME.test(path)) {
+    const fix = 'use .crt; PKCS#12 includes the key, so it needs akamu cert create --format pkcs12';
+    throw new FileError(path, reason, fix);
+  }
+  if (/\.(?:der|p7b|jks)$/i.test(path)) {
+    throw new FileError(path, reason, 'use .pem, then convert the file with openssl or keytool');
+  }
 }
 
 function requireWritable(path: string, values: OptionValues): void {

@@ -10,9 +10,9 @@ import { type Choice, dialogOf, selectOf } from './controls.ts';
 import { may, type Viewer } from './frame.ts';
 
 const FORMATS: readonly (readonly [KeyFormat, string])[] = [
-  ['pem', 'PEM: separate key and certificate files'],
-  ['pkcs12', 'PKCS#12: one file with a password'],
-  ['pkcs12-legacy', 'PKCS#12 with 3DES, for old devices'],
+  ['pem', 'PEM: separate files'],
+  ['pkcs12', 'PKCS#12: one encrypted file'],
+  ['pkcs12-legacy', 'PKCS#12 for old devices (3DES)'],
 ];
 
 export function manualDialogs(cas: readonly CaDetails[], viewer: Viewer): Html | undefined {
