@@ -21,10 +21,13 @@ export function scopedBy(member: keyof Scope, run: (call: Call) => Outcome) {
     if (offersDefault(policy, scope) || profilesIn(policy, scope).length > 0) {
       return run({ ...call, scope });
     }
+    const fix = policy.profiles?.has(name)
+      ? `the directory of that profile is /acme/profile/${name}/directory`
+      : 'check the directory URL';
     const detail =
       member === 'ca' && caById(policy, name) !== undefined
         ? `the CA "${name}" does not accept orders; ask its operator to define a profile with ca = "${name}"`
-        : `there is no ${member === 'ca' ? 'CA' : member} "${name}"; check the directory URL`;
+        : `there is no ${member === 'ca' ? 'CA' : member} "${name}"; ${fix}`;
     throw problem('malformed', detail, { status: 404, asks: 'nobody' });
   };
 }

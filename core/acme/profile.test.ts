@@ -300,6 +300,7 @@ test("a profile's directory gives that profile to clients that name none", () =>
   const closed = client.post('/acme/profile/long/new-order', { identifiers });
   refused(closed, 'invalidProfile', /not allowed to use/);
   refused(client.get('/acme/profile/none/directory'), 'malformed', /no profile "none"/, 404);
+  refused(client.get('/acme/short/directory'), 'malformed', /profile\/short\/directory/, 404);
 });
 
 test("a CA's directory gives the first of its profiles that the account may use", () => {

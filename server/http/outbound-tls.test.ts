@@ -213,6 +213,8 @@ test('a server uses the policy for syslog and both channels, and notify test rep
   assert.match(bad, / syslog \S+ FAILED: /);
   assert.not.match(bad, /secret-path|t0k|hunter2/);
   assert.match(hooked, / Bearer t0k$/);
+  const down = await tested(`webhook_url = "http://127.0.0.1:${await freeStablePort()}"`);
+  assert.match(down, /connection refused; check webhook_url/);
 });
 
 test.run();

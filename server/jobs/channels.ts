@@ -5,7 +5,7 @@
 import { type IncomingMessage, request as plainRequest } from 'node:http';
 import { request as tlsRequest } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage } from '../../core/lib/errors.ts';
+import { errorCode, errorMessage } from '../../core/lib/errors.ts';
 import type { Destination, NoticesConfig } from '../../io/config/setting/config.ts';
 import { connectionError } from '../../io/connection-error.ts';
 import type { ClientTls } from '../../io/files/client-tls.ts';
@@ -122,7 +122,9 @@ function post(url: URL, token: string | undefined, tls: ClientTls, body: string)
   return new Promise<Response>((resolve, reject) => {
     const fail = (error: Error): void => {
       const timeout = `timed out after ${TIMEOUT_MS / 1000} s`;
-      reject(new Error(signal.aborted ? timeout : connectionError(error)));
+      const isAbsent = ['ECONNREFUSED', 'ENOTFOUND'].includes(errorCode(error) ?? '');
+      const fix = isAbsent ? '; check webhook_url and that the receiver is running' : '';
+      reject(new Error(signal.aborted ? timeout : `${connectionError(error)}${fix}`));
     };
     const read = (response: IncomingMessage): void => {
       let text = '';
