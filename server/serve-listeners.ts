@@ -171,6 +171,7 @@ function serverSide(node: ServerNode): ServerSide {
     audit,
     reader,
     statistics,
+    secret: () => node.secret.current,
     authorities,
     reload: (by) => node.reload(by),
     version: programVersion(),

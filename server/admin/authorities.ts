@@ -37,6 +37,6 @@ export const AUTHORITY_ROUTES: readonly Route[] = [
 ];
 
 function visibleTo({ cas }: Caller, server: ServerSide): readonly CaDetails[] {
-  const { config, authorities, version } = server;
-  return describeCas({ config: config(), authorities, version }, Date.now(), cas);
+  const { config, authorities, version, secret } = server;
+  return describeCas({ config: config(), authorities, version, secret: secret() }, Date.now(), cas);
 }

@@ -5,6 +5,7 @@ import { mayAct, type Role } from '../../core/contract/role.ts';
 import type { Tokenless } from '../../core/operators/tokenless.ts';
 import { type Refusal, refusal } from '../../core/runtime/result.ts';
 import type { Config } from '../../io/config/index.ts';
+import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { SqliteInfo } from '../../io/store/store.ts';
 import type { AnswerReading } from '../../io/validate/mail-answer.ts';
@@ -66,6 +67,7 @@ export interface ServerSide {
   readonly reader: Reader;
   readonly statistics: StatisticsService;
   readonly authorities: Authorities;
+  readonly secret: () => ClusterSecret;
   /** The Akamu version. */
   readonly version: string;
   /** Absent unless the node's database is SQLite. */

@@ -73,6 +73,8 @@ export interface OpenedCa extends CertificateAuthority {
   readonly heirs: readonly HeirCa[];
   /** Set if the CA's files no longer hold its first key. */
   readonly replacement?: Replacement;
+  /** The keys that were added to the CA, as the database stores them (sealed-key.ts). */
+  readonly sealedKeys?: readonly string[];
 }
 
 /** Opens a CA, creating its keys and certificates on first start. Throws CaError. */
@@ -81,6 +83,7 @@ export function openCa(config: CaConfig, door: CaDoor): OpenedCa {
   return {
     ...authorityOf(config, files),
     ...(replacement && { replacement }),
+    sealedKeys: door.later?.flatMap(({ key }) => key ?? []) ?? [],
     heirs: heirs.map(({ tag, sinceMs, files: own }) => {
       const id = `${config.id}.${tag}`;
       const addresses = config.heirAddresses?.(id);

@@ -25,14 +25,15 @@ export function unsealKey(
   return key?.ok ? key.value : undefined;
 }
 
-/** Whether a key that `unsealKey` opens was sealed before the secret's last rotation. */
+/** False only if `sealed` is this key, sealed since the secret's last rotation. */
 export function predatesRotation(
   secret: ClusterSecret,
-  { publicKey }: CaKey,
+  { publicKey }: Pick<CaKey, 'publicKey'>,
   sealed: string,
 ): boolean {
   const current = [secret.key('issuing keys')];
-  return unsealAny(current, contextOf(publicKey.spki), fromBase64Url(sealed)!) === undefined;
+  const bytes = fromBase64Url(sealed);
+  return !bytes || unsealAny(current, contextOf(publicKey.spki), bytes) === undefined;
 }
 
 function contextOf(spki: Uint8Array): string {

@@ -51,6 +51,7 @@ test.after(async () => {
 class Host {
   readonly pki: OpensslPki;
   root = '';
+  keyUri: string | undefined;
   #port: number | undefined;
 
   constructor(name: string) {
@@ -89,7 +90,7 @@ class Host {
   run(line: string): Promise<CommandRun> {
     const { pki } = this;
     const admin = this.#port ? `127.0.0.1:${this.#port}` : `unix:${pki.path('none.sock')}`;
-    const files = `key_file = "${pki.path('ca/key.pem')}"\ncert_file = "${pki.path('ca/cert.pem')}"`;
+    const files = `key_file = "${this.keyUri ?? pki.path('ca/key.pem')}"\ncert_file = "${pki.path('ca/cert.pem')}"`;
     const node = `base_url = "https://ca.test"\n[database]\nurl = "sqlite://${pki.path('a.db')}"`;
     const text = `${node}\n[admin]\nlisten_addr = "${admin}"\n[ca]\n${files}\n`;
     writeFileSync(pki.path('akamu.toml'), text);
@@ -300,6 +301,18 @@ test('a pending key cannot be imported once the cluster secret has been rotated'
   assert.is(importableKeys(state, file).length, 2);
   const rotated = { ...state, secret: secret.rotate(randomBytes(32)) };
   assert.throws(() => importableKeys(rotated, file), /before akamu cluster rekey/);
+});
+
+test('a key that was replaced is not moved to a token, whether or not the server runs', async () => {
+  for (const [index, delay] of ['', ' --delay 0'].entries()) {
+    const host = Host.under(`token-${index}`, {});
+    await host.start();
+    await host.succeeds(`renew --root-key @root.key --new-key${delay}`);
+    host.keyUri = `pkcs11:object=issuing?module-path=${host.pki.path('none.so')}`;
+    await host.refuses('token --import @ca/key.pem', /outside the token.* second \[\[ca]]/);
+    await host.stop();
+    await host.refuses('token --import @ca/key.pem', /outside the token/);
+  }
 });
 
 test('a revoked key is not requested, imported or renewed, even while the server is down', async () => {

@@ -22,12 +22,12 @@ import {
   keyAt,
   newIntermediateKey,
   openSession,
-  paragraphs,
   publish,
   saveChain,
   withCa,
 } from './ca-session.ts';
 import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
+import { paragraphs } from './layout.ts';
 import { show } from './server-command.ts';
 
 /** Prints a request for the current key, a new one, or the first. */

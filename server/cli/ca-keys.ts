@@ -10,16 +10,18 @@ import { readCertificates } from '../../io/files/credentials.ts';
 import { FileError } from '../../io/files/operator-file.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { shellWord } from '../../io/printable.ts';
-import { issuerOf, readCertFile } from '../ca/checks.ts';
+import { chainRecordsIn } from '../ca/chain-record.ts';
+import { certificatesIn as certificatesInPem, issuerOf, readCertFile } from '../ca/checks.ts';
 import { readSecretFile, writeSecretFile } from '../ca/cluster-secret-file.ts';
 import { caPaths } from '../ca/config.ts';
 import { replaceFile } from '../ca/durable-files.ts';
+import { peekCaFiles } from '../node/authorities.ts';
 import { about, keyName } from '../signer/about.ts';
 import { keyFileText, loadKeyFile, WRONG_PASSWORD } from '../signer/key-file.ts';
 import { type KeyAccess, passwordFileOf, SET_PASSWORD } from '../signer/password.ts';
 import { importTokenKey, openTokenKey } from '../signer/token-key.ts';
 import type { CaKey } from '../x509/keys.ts';
-import { withCa } from './ca-session.ts';
+import { type CaCommand, laterFiles, withCa } from './ca-session.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
 
 export function encryptKeys(values: OptionValues, context: Context): Promise<ExitCode> {
@@ -62,7 +64,8 @@ export async function prepareToken(values: OptionValues, context: Context): Prom
     context.tell('akamu ca token: use either --import FILE or --adopt\n');
     return EXIT.usage;
   }
-  return withCa('akamu ca token', values, context, async ({ ca }) => {
+  return withCa('akamu ca token', values, context, async (command) => {
+    const { ca } = command;
     const paths = caPaths(ca);
     const isRoot = values.has('root');
     const [uri, certFile] = isRoot ? [paths.rootKey, paths.rootCert] : [paths.key, paths.cert];
@@ -78,12 +81,33 @@ export async function prepareToken(values: OptionValues, context: Context): Prom
     const key = loadWithAny(file, [ca]);
     const certificates = readCertFile('certificate file', certFile)?.certificates;
     if (certificates !== undefined) issuerOf(key, certificates, file, certFile);
+    if (certificates !== undefined && !isRoot) await refuseReplaced(command, key, file);
     about(uri, () => copyInto(uri, key));
     context.print(`copied ${file} to ${keyName(uri)}\n`);
     context.tell(
       `next: ${isRoot ? '' : 'restart this node, then '}move ${shellWord(file)} off this host\n`,
     );
   });
+}
+
+/** A later key signs from the database, whatever `key_file` says. */
+async function refuseReplaced(command: CaCommand, key: CaKey, file: string): Promise<void> {
+  const { config, ca } = command;
+  const later =
+    (await laterFiles(command)) ??
+    (await peekCaFiles(config.database)).filter((each) => each.ca === ca.id);
+  const plain = later.map((each) => ({ ...each, certificates: certificatesInPem(each.pem) }));
+  const newest = [...plain, ...chainRecordsIn(later)]
+    .filter((each) => each.key !== undefined)
+    .sort((a, b) => a.atMs - b.atMs)
+    .flatMap(({ certificates }) => certificates.slice(0, 1))
+    .at(-1);
+  if (newest === undefined || equalBytes(newest.spki, key.publicKey.spki)) return;
+  throw new OperatorError(
+    `CA ${ca.id} has replaced the key in ${file}, and the new key would keep signing from the ` +
+      'database, outside the token. Nothing was copied. Set key_file back to that file, add a ' +
+      'second [[ca]] with a new key in the token, and make it the default',
+  );
 }
 
 function adopt(uri: string): void {

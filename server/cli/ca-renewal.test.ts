@@ -69,8 +69,10 @@ test('an issuing certificate is revoked by its first digits, and what is none is
     `[admin]\nlisten_addr = "127.0.0.1:${member.port}"
 [ca]\nkey_file = "${join(files, 'key.pem')}"\ncert_file = "${join(files, 'cert.pem')}"\n`,
   );
-  const revoke = (serial: string): Promise<CommandRun> => {
-    return runCommand(['ca', 'root-list', '--revoke', serial, '--config', at('running.toml')]);
+  const revoke = (serial: string, isTerminal = false): Promise<CommandRun> => {
+    return runCommand(['ca', 'root-list', '--revoke', serial, '--config', at('running.toml')], {
+      isTerminal,
+    });
   };
   const certificate = new X509Certificate(readFileSync(join(files, 'cert.pem')));
   const serial = certificate.serialNumber.toLowerCase();
@@ -83,6 +85,9 @@ test('an issuing certificate is revoked by its first digits, and what is none is
   const right = await revoke(serial.slice(0, 12).toUpperCase());
   assert.match(right.out, `revoked: 1234, ${serial}\n`);
   assert.is(right.err, '');
+  const shown = await revoke('5678', true);
+  assert.match(shown.err, 'warning: 5678');
+  assert.not.match(shown.out + shown.err, /.{81}/);
   await member.close();
 });
 

@@ -28,12 +28,13 @@ import {
   keyAt,
   newIntermediateKey,
   openSession,
-  paragraphs,
   publish,
   withCa,
 } from './ca-session.ts';
 import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
+import { exposedKeysText, fetchCas, refuseExposedSuccessor } from './exposed-keys.ts';
 import { misused, SERIAL_DIGITS } from './found.ts';
+import { messageText, paragraphs } from './layout.ts';
 import { show } from './server-command.ts';
 
 interface Renewed extends Installed {
@@ -87,20 +88,23 @@ export function renewRootList(values: OptionValues, context: Context): Promise<E
     const reason = reasonOf(textOption(values, 'reason') ?? 'cACompromise');
     if (typeof reason === 'string') throw new CaError(reason);
     const listed = serial === undefined ? [] : serialsToRevoke(serial, reason, known);
+    const details = (await fetchCas(session.config)).find(({ id }) => id === ca.id);
+    if (details !== undefined) refuseExposedSuccessor(details, listed);
     const revoked = listed.map((each) => ({ serial: each, atMs: door.nowMs, reason }));
     await publish(session, [{ pem: toPem(CRL_LABEL, signList(ceremony, door.nowMs, revoked)) }]);
     const before = ceremony.files.rootList?.revoked ?? [];
     const serials = [...new Set([...before, ...revoked].map((entry) => entry.serial))];
     show(values, context, { ca: ca.id, revoked: serials }, (answer) => {
       const what = answer.revoked.length === 0 ? 'none' : answer.revoked.join(', ');
-      return `published a new root CRL for CA ${answer.ca}; revoked: ${what}\n`;
+      const message = `published a new root CRL for CA ${answer.ca}; revoked: ${what}`;
+      return messageText(message, context.isTerminal);
     });
+    if (details !== undefined) context.tell(exposedKeysText(details, door.nowMs, serials));
     if (serial === undefined || issuers.includes(serial)) return;
     // The serial may belong to another CA under the same root that this node does not know.
     const own = issuers.join(', ');
-    context.tell(
-      `warning: ${serial} is not an intermediate certificate of CA ${ca.id}, which has: ${own}\n`,
-    );
+    const warning = `${serial} is not an intermediate certificate of CA ${ca.id}, which has: ${own}`;
+    context.tell(messageText(`warning: ${warning}`, context.isTerminal));
   });
 }
 
@@ -191,7 +195,7 @@ function updateRootFile({ ca, context }: CaSession, root: Certificate): void {
     saveCertificates(rootCert, pem, 'download the renewed root from /ca/root instead');
   } catch (error) {
     if (!(error instanceof CaError)) throw error;
-    context.tell(`warning: ${error.message}\n`);
+    context.tell(messageText(`warning: ${error.message}`, context.isTerminal));
   }
 }
 

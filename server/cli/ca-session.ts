@@ -8,7 +8,7 @@ import { LIMITS } from '../../core/contract/limits.ts';
 import { lasting } from '../../core/lib/time.ts';
 import type { Config } from '../../io/config/index.ts';
 import { toPem } from '../../io/files/pem.ts';
-import { dayOf, wrap } from '../../io/printable.ts';
+import { dayOf } from '../../io/printable.ts';
 import { StoreError } from '../../io/store/store.ts';
 import { saveCertificates, saveKey } from '../ca/cert-file.ts';
 import { listSignerOf } from '../ca/chain.ts';
@@ -41,7 +41,7 @@ import type { Signer } from '../x509/signer.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
 import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { hostSecret } from './host-key.ts';
-import { WIDTH } from './layout.ts';
+import { messageText, paragraphs } from './layout.ts';
 import { requireCurrentSecret } from './rekey.ts';
 import { read, withConfig } from './server-command.ts';
 
@@ -140,7 +140,7 @@ export async function install(session: CaSession, proposal: Proposal): Promise<I
   await tryLeaves({ current: latestOf(whole), next, changesRoot, ownName }, ca, door);
   const { certificate } = next.issuer;
   for (const { message, fix } of chainDoubts([certificate, ...next.above], door.nowMs)) {
-    context.tell(`warning: ${message}; ${fix}\n`);
+    context.tell(messageText(`warning: ${message}; ${fix}`, context.isTerminal));
   }
   const installed = { ca: ca.id, notAfterMs: certificate.notAfterMs, hasNewKey };
   const output = textOption(values, 'output');
@@ -194,11 +194,6 @@ export function installedText({ ca, notAfterMs, hasNewKey, delayMs, file }: Inst
   return paragraphs(`CA ${ca} has ${what}, valid until ${dayOf(notAfterMs)}`, next);
 }
 
-/** Each text starts on its own line, and is wrapped to the terminal's usual width. */
-export function paragraphs(...texts: readonly string[]): string {
-  return texts.flatMap((text) => wrap(text, WIDTH).map((line) => `${line}\n`)).join('');
-}
-
 /** A new key replicates through the database and has its own CRL, which must be served somewhere. */
 function requireSuccessors({ ca, later, whole }: CaSession): void {
   if (later === undefined) throw new CaError('a new key needs a running server; start it first');
@@ -223,7 +218,11 @@ function delayIn(values: OptionValues, hasNewKey: boolean): number {
   throw new CaError(`--delay must be a number of seconds from 0 to ${MAX_DELAY_SECS}`);
 }
 
-async function laterFiles({ config, ca }: CaCommand): Promise<readonly LaterFile[] | undefined> {
+/** Undefined if no server is running. */
+export async function laterFiles({
+  config,
+  ca,
+}: CaCommand): Promise<readonly LaterFile[] | undefined> {
   try {
     return read<{ files: LaterFile[] }>(await askAdmin(config, 'GET', filesPath(ca)), 'files')
       .files;

@@ -7,6 +7,7 @@ import type { CaList } from '../admin/authorities.ts';
 import type { CaDetails, ChainCertificate, Endpoint } from '../records/authorities.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
 import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
+import { exposedKeysText } from './exposed-keys.ts';
 import { facts } from './found.ts';
 import { read, show, withConfig } from './server-command.ts';
 
@@ -37,15 +38,20 @@ function caText(ca: CaDetails, nowMs: number): string {
     ['root CRL', ca.rootCrlUrl],
     ['version', `akamu ${ca.version}`],
   ]);
-  const chain = ca.chain.map((certificate) => {
+  const chain = ca.chain.map((certificate, at) => {
     const title = certificate.role === 'root' ? 'Root CA' : 'Intermediate CA';
-    return `${title}\n${certificateText(certificate, nowMs)}`;
+    return `${title}${revokedMark(at === 0 && ca.isRevoked)}\n${certificateText(certificate, nowMs)}`;
   });
-  const others = ca.otherKeys.map(({ id, state, crlUrl, certificate }) => {
-    const title = `${state === 'next' ? 'Next' : 'Previous'} key (${id})`;
+  const others = ca.otherKeys.map(({ id, state, isRevoked, crlUrl, certificate }) => {
+    const title = `${state === 'next' ? 'Next' : 'Previous'} key (${id})${revokedMark(isRevoked)}`;
     return `${title}\n${certificateText(certificate, nowMs, crlUrl)}`;
   });
-  return [head, ...chain, ...others].join('\n');
+  const parts = [head, ...chain, ...others, exposedKeysText(ca, nowMs)];
+  return parts.filter((part) => part !== '').join('\n');
+}
+
+function revokedMark(isRevoked: boolean): string {
+  return isRevoked ? ': revoked' : '';
 }
 
 /** Such as `2027-01-31 (in 36 days)`. */

@@ -29,6 +29,11 @@ export function definitions(
   });
 }
 
+/** Each text starts on its own line, and is wrapped to the terminal's usual width. */
+export function paragraphs(...texts: readonly string[]): string {
+  return texts.flatMap((text) => wrap(text, WIDTH).map((line) => `${line}\n`)).join('');
+}
+
 /** Wraps a long line for a terminal, indenting the continuation lines. */
 export function folded(line: string, isTerminal: boolean): string {
   return isTerminal ? wrap(line, WIDTH - 2).join('\n  ') : line;

@@ -169,4 +169,33 @@ test('after the runbook, the files of a stolen node admit no node and open nothi
   assert.throws(() => readNodeKeys(meta, oldSecret.key('membership')), /different cluster secret/);
 });
 
+test('keys from before a rotation are named, and a revocation does not hand over to one', async () => {
+  const node = await create('pending');
+  await node.start([]);
+  const shown = async (): Promise<string> => (await attempt(node, 'ca', 'show')).out;
+  const named = (text: string) => [...text.matchAll(/root-list --revoke (\w+)/g)].map((m) => m[1]);
+  const revoke = (serial: string) => attempt(node, 'ca', 'root-list', '--revoke', serial);
+  await akamu(node, 'ca', 'renew', '--new-key', '--delay', '86400');
+  await eventually(node, async () => (await shown()).includes('Next key'));
+  const { chain, otherKeys } = await akamu(node, 'ca', 'show');
+  const [current, pending] = [chain[0].serial, otherKeys[0].certificate.serial];
+  assert.equal(named(await shown()), []);
+
+  const { err } = await attempt(node, 'cluster', 'rekey', '--yes');
+  for (const text of [err, await shown()]) {
+    assert.equal(named(text), [pending, current]);
+    assert.match(text, 'akamu ca renew --new-key');
+  }
+  const refused = await revoke(current);
+  assert.equal([refused.code, named(refused.err)], [1, [pending]]);
+
+  await akamu(node, 'ca', 'renew', '--new-key');
+  await eventually(node, async () => !(await shown()).includes('akamu ca renew --new-key'));
+  const revoked = await revoke(current);
+  assert.equal([revoked.code, named(revoked.err)], [0, [pending]]);
+  await revoke(pending);
+  await eventually(node, async () => named(await shown()).length === 0);
+  assert.is((await shown()).match(/^Previous key .*: revoked$/gm)?.length, 2);
+});
+
 test.run();

@@ -9,6 +9,7 @@ import type { SecretStatus } from '../node/secret-rotation.ts';
 import { AdminFailure, type AskedServer, askAdmin, requireAllowed } from './admin-client.ts';
 import { isAgreed } from './certificates.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from './command.ts';
+import { exposedKeysText, fetchCas } from './exposed-keys.ts';
 import { read, show, withConfig } from './server-command.ts';
 
 const PATH = '/admin/gossip/secret';
@@ -19,8 +20,7 @@ const QUESTION =
   'rotate the cluster secret: ';
 const NEXT =
   'new nodes now need the current cluster-secret.pem, or a new invitation\n' +
-  'next: take a new backup with --ca-files\n' +
-  'after a theft, also replace the intermediate: akamu ca renew --new-key\n';
+  'next: take a new backup with --ca-files\n';
 
 type Members = SecretStatus['members'];
 
@@ -40,6 +40,7 @@ export async function rekeyCluster(values: OptionValues, context: Context): Prom
       return `rotated the cluster secret (generation ${generation}, ${fingerprint})\n`;
     });
     context.tell(NEXT);
+    for (const ca of await fetchCas(server)) context.tell(exposedKeysText(ca, Date.now()));
   });
   return isDeclined ? EXIT.failure : code;
 }

@@ -56,8 +56,8 @@ ${pemLink('Download chain', `${id}-chain.pem`, pem)}`;
     const file = `${id}-${role}${role === 'root' || at === 0 ? '' : `-${at + 1}`}`;
     return certificateSection(title, file, certificate, nowMs);
   });
-  const others = ca.otherKeys.map(({ id: keyId, state, crlUrl, certificate }) => {
-    const title = `${state === 'next' ? 'Next' : 'Previous'} key (${keyId})`;
+  const others = ca.otherKeys.map(({ id: keyId, state, isRevoked, crlUrl, certificate }) => {
+    const title = `${state === 'next' ? 'Next' : 'Previous'} key (${keyId})${isRevoked ? ': revoked' : ''}`;
     return certificateSection(title, keyId, certificate, nowMs, ['CRL', copyable(crlUrl, 'URL')]);
   });
   return html`${heading(ca.name, { parent: ['/cas', 'Certificate authorities'], actions })}

@@ -48,6 +48,7 @@ test('a node that waits for a peer with another CA says so, and what to do', asy
     said,
     `${other.url}: the peer has a different CA or cluster secret; give both nodes the same key.pem`,
   );
+  assert.match(said, 'must join again with a new invitation');
   await node.logged(/no KEM key for peer, skipping .*the peer has a different CA/);
   assert.match((await reasons(node))[other.url]!, 'a different CA');
 });

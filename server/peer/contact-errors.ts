@@ -6,7 +6,8 @@ const MAX_URLS = 512;
 
 export const OTHER_CA: string =
   'the peer has a different CA or cluster secret; give both nodes the same key.pem and ' +
-  'cluster-secret.pem, or remove it from [gossip] peers';
+  'cluster-secret.pem, or remove it from [gossip] peers. A node whose invitation is from before ' +
+  'akamu cluster rekey must join again with a new invitation';
 export const OTHER_NODE: string =
   'a different node responds at this URL; unless it was just rebuilt, ' +
   'give each node its own advertise_url';

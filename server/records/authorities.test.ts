@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readConfig } from '../../io/config/index.ts';
+import { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import { openCa } from '../ca/ca.ts';
 import { plainConfig } from '../node/authorities.ts';
 import { type CaSource, describeCas } from './authorities.ts';
@@ -41,7 +42,7 @@ ${more.join('\n')}`;
   const authorities = new Map(
     config.ca.map((ca) => [ca.id, openCa(plainConfig(config, ca), door)]),
   );
-  return { config, authorities, version: '1.2.3' };
+  return { config, authorities, version: '1.2.3', secret: ClusterSecret.of(randomBytes(32)) };
 }
 
 test('each CA has its chain, and says which URLs its certificates carry', () => {

@@ -8,7 +8,9 @@ import { directoryPrefix, MTC_PROFILE } from '../../core/contract/profile.ts';
 import { isWithin } from '../../core/contract/role.ts';
 import type { CaConfig, Config } from '../../io/config/index.ts';
 import { fromPem, toPem } from '../../io/files/pem.ts';
+import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import type { CertificateAuthority, OpenedCa } from '../ca/ca.ts';
+import { predatesRotation } from '../ca/sealed-key.ts';
 import { caAddresses, heirAddresses } from '../node/ca-addresses.ts';
 import { type Authorities, issuingFrom } from '../node/policy.ts';
 import { profilesOf } from '../node/profiles.ts';
@@ -31,6 +33,8 @@ export interface Endpoint {
 export interface OtherKey {
   readonly id: string;
   readonly state: 'previous' | 'next';
+  readonly isRevoked: boolean;
+  readonly predatesRekey: boolean;
   readonly crlUrl: string;
   readonly certificate: ChainCertificate;
 }
@@ -51,6 +55,8 @@ export interface CaDetails {
   readonly expiresMs: number;
   /** The certificate that signs was revoked, so the CA issues nothing. */
   readonly isRevoked: boolean;
+  /** The cluster secret was rotated, and the key that signs is not known to be newer. */
+  readonly predatesRekey: boolean;
   /** The certificate that signs comes first, the root last. */
   readonly chain: readonly ChainCertificate[];
   readonly crl: Endpoint;
@@ -65,6 +71,7 @@ export interface CaSource {
   readonly config: Config;
   readonly authorities: Authorities;
   readonly version: string;
+  readonly secret: ClusterSecret;
 }
 
 /** The default CA comes first. `cas`: the only CAs that the caller may know about. */
@@ -105,12 +112,13 @@ function describe(source: CaSource, opened: OpenedCa, nowMs: number): CaDetails 
     validityDays: settings.validityDays,
     expiresMs: Math.min(issuing.expiresMs, ...chain.map(({ notAfterMs }) => notAfterMs)),
     isRevoked: issuing.revocation !== undefined,
+    predatesRekey: own !== undefined && predatesRekey(source, opened, issuing),
     chain,
     crl: crlOf(config, settings, issuing.id),
     ocsp: endpoint(own?.ocspUrl, caUrl(baseUrl, 'ocsp', id)),
     rootUrl: issuing.rootPem === undefined ? null : rootUrl,
     rootCrlUrl: issuing.rootList === undefined ? null : rootCrlUrl,
-    otherKeys: otherKeysOf(config, settings, opened, issuing),
+    otherKeys: otherKeysOf(source, settings, opened, issuing),
   };
 }
 
@@ -120,8 +128,18 @@ function profilesFor({ config, authorities }: CaSource, id: string, nowMs: numbe
   return all.filter(([, { terms }]) => isWithin([id], terms.ca)).map(([name]) => name);
 }
 
+/** The key in `key_file` has no date, so it always counts as earlier. */
+function predatesRekey(
+  { secret }: CaSource,
+  { sealedKeys = [] }: OpenedCa,
+  { issuer }: CertificateAuthority,
+): boolean {
+  if (secret.generation === 0) return false;
+  return sealedKeys.every((sealed) => predatesRotation(secret, issuer.key, sealed));
+}
+
 function otherKeysOf(
-  config: Config,
+  source: CaSource,
   settings: CaConfig,
   opened: OpenedCa,
   issuing: CertificateAuthority,
@@ -132,7 +150,16 @@ function otherKeysOf(
     const certificate = at === current ? undefined : chainOf(key)[0];
     if (certificate === undefined) return [];
     const state = at < current ? 'previous' : 'next';
-    return [{ id: key.id, state, crlUrl: crlOf(config, settings, key.id).url, certificate }];
+    return [
+      {
+        id: key.id,
+        state,
+        isRevoked: key.revocation !== undefined,
+        predatesRekey: predatesRekey(source, opened, key),
+        crlUrl: crlOf(source.config, settings, key.id).url,
+        certificate,
+      },
+    ];
   });
 }
 

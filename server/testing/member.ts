@@ -211,7 +211,7 @@ export class Member {
       ...{ gossip: peers, operator, first, names: [], refusals: new Refusals(audit.report) },
       server: {
         ...{ reload, audit, config: () => config, reader, statistics, cosigners: () => [] },
-        ...{ authorities, version: '1.2.3', channels: () => [] },
+        ...{ authorities, version: '1.2.3', channels: () => [], secret: () => secret.current },
         readMailAnswer: async () => ({ ok: false, reason: 'this node reads no mails' }) as const,
       },
       pages: openConsole(() => ({ caName: 'Test CA' })),

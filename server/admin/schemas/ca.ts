@@ -18,6 +18,9 @@ import {
 import { X509_MEMBERS } from './x509.ts';
 
 const CA_ID = text('CA ID.');
+const PREDATES_REKEY = flag(
+  'True if the cluster secret was rotated, and the key is not known to be newer than that.',
+);
 
 const CHAIN_CERTIFICATE = object<ChainCertificate>('ChainCertificate', 'A CA certificate.', {
   ...X509_MEMBERS,
@@ -36,6 +39,8 @@ const OTHER_KEY = object<OtherKey>(
   {
     id: text('The CA ID, followed by a dot and a tag for all but the first key.'),
     state: choice(['previous', 'next'], 'Whether the key comes before or after the current one.'),
+    isRevoked: flag('Whether the key was revoked.'),
+    predatesRekey: PREDATES_REKEY,
     crlUrl: text('URL of the CRL for certificates that this key signed.'),
     certificate: CHAIN_CERTIFICATE,
   },
@@ -51,6 +56,7 @@ export const CA: Schema = object<CaDetails>('Ca', 'A certificate authority.', {
   validityDays: integer('Lifetime of certificates ordered without a profile.'),
   expiresMs: time('Earliest expiry in the chain'),
   isRevoked: flag('Whether the intermediate was revoked, so that the CA issues nothing.'),
+  predatesRekey: PREDATES_REKEY,
   chain: list(CHAIN_CERTIFICATE, 'The chain, from the signing certificate to the root.'),
   crl: ENDPOINT,
   ocsp: ENDPOINT,
