@@ -13,7 +13,7 @@ export const MANUAL_MUTANTS: readonly Mutant[] = [
     what: 'manual issuance ignores the denied names',
     catchers: ['manual-issuance'],
     seeds: 4,
-    options: { ...options, rules: 1 },
+    options: { ...options, rules: 1, nodes: 1 },
     build: withoutDeniedNames((input) => input.kind === 'command' || isAfterSigning(input)),
   },
   {
@@ -67,7 +67,7 @@ function isAfterSigning({ kind }: Input): boolean {
   return kind === 'issued' || kind === 'loaded';
 }
 
-/** Handles some inputs under a policy that denies no name. */
+/** Handles some inputs under a policy that denies no name. In a cluster, these reloads cause a storm. */
 function withoutDeniedNames(isAffected: (input: Input) => boolean): Damage {
   return onStep((step, { machine }) => (now, input) => {
     if (!isAffected(input)) return step(now, input);
