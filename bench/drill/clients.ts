@@ -48,7 +48,7 @@ export class Clients {
       enter: async () => {},
       leave: () => {},
       accepted: () => {},
-      troubled: (by) => by === 'badNonce' || this.failures.push(`a request failed: ${by}`),
+      troubled: (by, detail) => by === 'badNonce' || this.failures.push(`${by}: ${detail}`),
     };
     const sessions = Array.from({ length: CLIENTS }, () => new Session(directoryUrl, traffic));
     this.#running = Promise.all(sessions.map((session, index) => this.#run(session, index)));

@@ -17,7 +17,7 @@ import { openWorld } from '../rig/world.ts';
 import { Clients, type Trust } from './clients.ts';
 import { Drill } from './drill.ts';
 
-/** Shorter than the default of two minutes, but ample for gossip and the nodes' 5 s poll. */
+/** Shorter than the default of two minutes, but ample for gossip and the nodes' polling. */
 const DELAY = '--delay 20';
 const CONSTRAINTS = [
   'nameConstraints=critical,permitted;DNS:drill.test,permitted;DNS:localhost',

@@ -39,8 +39,8 @@ export interface Traffic {
   accepted(request: SignedRequest): void;
   /** Any answer, and how long it took. */
   answered?(tookMs: number): void;
-  /** A request has to be made again. */
-  troubled?(by: Trouble): void;
+  /** A request has to be made again. `detail` has its URL and the response, if any. */
+  troubled?(by: Trouble, detail: string): void;
   /** In a cluster, badNonce can also mean that a forwarded response was lost or a balancer retried. */
   readonly isCluster?: boolean;
 }
@@ -111,11 +111,11 @@ export class Session {
         const answer = answerOf(reply, isFirstTry);
         if (answer.status < 300) this.#traffic.accepted(request);
         if (answer.problem !== 'badNonce' || ++badNonces > MAX_BAD_NONCES) return answer;
-        this.#traffic.troubled?.('badNonce');
+        this.#traffic.troubled?.('badNonce', `${url} ${reply.body}`);
         if (this.#traffic.isCluster) isFirstTry = false;
         continue;
       }
-      this.#traffic.troubled?.(reply === undefined ? 'broken' : 'unavailable');
+      this.#traffic.troubled?.(reply ? 'unavailable' : 'broken', `${url} ${reply?.body ?? ''}`);
       // A node whose database fails answers 503 to what it may have made durable.
       [isFirstTry, badNonces] = [false, 0];
       await this.#pause(url, tries, reply);
