@@ -2,6 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { LIMITS } from '../lib/limits.ts';
 import { Client, path } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 
@@ -53,6 +54,34 @@ test('a node that reaches no peer serves what it has', () => {
   cluster.stop('c');
   client.rig = cluster.rig('b');
   assert.is(read('authorization').body['status'], 'pending');
+});
+
+test('a creator that still calls out but accepts no calls, as while it stops, causes no 503', () => {
+  const scene = started();
+  const { cluster, client, read } = scene;
+  prove(scene);
+  assert.is(read('order').body['status'], 'ready');
+  cluster.stop('a');
+  const survivor = cluster.rig('b');
+  const advance = survivor.advance.bind(survivor);
+  survivor.advance = (ms) => {
+    survivor.submit({ kind: 'polled', from: 'a', question: null, answer: null });
+    advance(ms);
+  };
+  client.rig = survivor;
+  assert.is(read('order').body['status'], 'ready');
+});
+
+test('a peer that may have a later status and does not respond causes a 503', () => {
+  const { cluster, client, order } = started();
+  cluster.stop('a');
+  cluster.drops = (_from, to) => to === 'c';
+  client.rig = cluster.rig('b');
+  const { id } = client.begin(path(order['authorizations'][0]), undefined, {
+    nonce: client.nonce(),
+  });
+  cluster.pass(3 * LIMITS.barrierMs);
+  assert.is(client.rig.response(id)!.status, 503);
 });
 
 test.run();

@@ -22,12 +22,14 @@ const barrierOf = slot((_: Memory) => ({ isRepeated: false }));
 export function requireFresh(tx: Transaction, key: RecordKey): void {
   const { gossip } = tx.node;
   if (gossip === undefined || !mayBeStale(tx, gossip, key) || tx.syncBarrier(BEFORE)) return;
-  // The first barrier often only finds out that the creator is down. The second leaves it out.
+  // The peer that missed this barrier may have the latest status, so it gets a second chance.
   const barrier = barrierOf(tx.memory);
   if (!barrier.isRepeated) {
     barrier.isRepeated = true;
     tx.repeatBarrier(BEFORE);
   }
+  // A peer that is stopping still calls us, so it counts as reachable again after each failure.
+  if (tx.syncBarrier(BEFORE, 'still reachable')) return;
   throw problem(BUSY, 'some cluster nodes did not respond in time; try again', {
     status: 503,
     headers: { 'Retry-After': String(LIMITS.retryAfterSecs) },

@@ -342,7 +342,7 @@ test('who comes during a wave waits for the next one, which keeps its distance',
   assert.is.not(second.id, first.id);
   assert.is(waves.mayBegin(2_000), false, 'one at a time');
   waves.failed('x');
-  assert.equal(waves.takeEnded(1_010), { key: first, asked: 'partial', late: [] });
+  assert.equal(waves.takeEnded(1_010), { key: first, asked: 'still reachable', late: [] });
   assert.is(waves.mayBegin(1_010), false);
   assert.is(waves.nextMonoMs, 1_000 + LIMITS.barrierPauseMs);
   assert.is(waves.mayBegin(waves.nextMonoMs), true);

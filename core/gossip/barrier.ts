@@ -14,7 +14,7 @@ interface Running {
   readonly endMonoMs: number;
   /** Peers that have yet to respond; true once a request that counts has been sent. */
   readonly left: Map<string, boolean>;
-  /** The members that it covers; `partial` once a peer has failed to respond. */
+  /** The members that it covers; `partial` once a peer has held back records. */
   asked: Coverage | 'partial';
 }
 
@@ -81,8 +81,14 @@ export class Barrier {
     return counts !== false;
   }
 
-  /** Notes that a peer will not respond, or not in full. */
+  /** Notes that the sync with a peer has failed. */
   failed(peer: string): void {
+    if (this.#running?.left.delete(peer) && this.#running.asked !== 'partial')
+      this.#running.asked = 'still reachable';
+  }
+
+  /** Notes that a peer has records that must wait for a later round. */
+  deferred(peer: string): void {
     if (this.#running?.left.delete(peer)) this.#running.asked = 'partial';
   }
 

@@ -207,8 +207,11 @@ export type GossipEffect =
     }
   | { readonly kind: 'piggyback'; readonly body: Json };
 
-/** The members that a barrier has heard from. Each level includes the ones before it. */
-export const COVERAGES = ['reachable', 'just gone', 'all'] as const;
+/**
+ * The members that a barrier has heard from. Each level includes the ones before it. `reachable`
+ * refers to its start, and `still reachable` leaves out those whose sync then failed.
+ */
+export const COVERAGES = ['still reachable', 'reachable', 'just gone', 'all'] as const;
 export type Coverage = (typeof COVERAGES)[number];
 
 /**

@@ -1,4 +1,4 @@
-// Sends fast-channel calls over one multiplexed connection per peer, which costs far less CPU than
+// Sends fast-channel calls over one multiplexed connection per peer, which costs less CPU than
 // an HTTP request for each. The upgrade is tried in the background after a plain call has succeeded.
 // Invariant: a call never waits for an upgrade. Without a usable connection it is a plain POST, so
 // older nodes and proxies that refuse the upgrade keep working.
