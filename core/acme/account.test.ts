@@ -1,9 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { LIMITS } from '../contract/limits.ts';
+import { valueOf } from '../crdt/lattice.ts';
 import { Client, path, type Reply } from '../testing/client.ts';
 import { accepted, refused } from '../testing/expect.ts';
-import { BASE_URL, Rig } from '../testing/rig.ts';
+import { BASE_URL, PRIMITIVES, Rig } from '../testing/rig.ts';
+import { accountIdsFor } from './account.ts';
 
 const TERMS = 'https://ca.test/terms';
 
@@ -252,6 +254,39 @@ test('RFC 8555 §7.1.2.1: a page after the end is empty', () => {
   client.order(['a.example.com']);
   const target = `${path(client.kid)}/orders?after=~~~~`;
   assert.equal(accepted(client.post(target, undefined)).body['orders'], []);
+});
+
+/** A client with one of the keys, 1 in 64, whose hash begins with a dash. */
+function withDashedHash(rig: Rig) {
+  for (let tries = 0; tries < 5_000; tries++) {
+    const client = new Client(rig);
+    const key = PRIMITIVES.readKey(client.jwk);
+    assert.ok(key.ok);
+    const { thumbprint } = key.value;
+    const legacyId = accountIdsFor(PRIMITIVES, thumbprint)[0]!;
+    if (legacyId.startsWith('-')) return { client, thumbprint, legacyId };
+  }
+  throw new Error('no such key was found');
+}
+
+test('a new account ID never begins with a dash, and older nodes can find it by its key', () => {
+  const rig = new Rig();
+  const { client, thumbprint, legacyId } = withDashedHash(rig);
+  accepted(client.register(), 201);
+  const id = `0${legacyId.slice(1)}`;
+  assert.is(client.kid, `${BASE_URL}/acme/account/${id}`);
+  assert.is(valueOf(rig.database.get(`key/${thumbprint}`)!.fields['account']), id);
+  assert.is(accepted(client.register()).header('location'), client.kid);
+});
+
+test('an account that an earlier release created with a leading dash keeps its ID', () => {
+  const { client, legacyId } = withDashedHash(new Rig());
+  client.register();
+  const account = [...client.rig.database.values()].find(({ kind }) => kind === 'account')!;
+  const database = new Map([[`account/${legacyId}`, { ...account, id: legacyId }]]);
+  client.rig = new Rig({ database });
+  assert.is(accepted(client.register()).header('location'), `${BASE_URL}/acme/account/${legacyId}`);
+  accepted(client.order(['x.example.com']), 201);
 });
 
 test.run();

@@ -11,6 +11,7 @@ import type { Primitives } from '../contract/primitives.ts';
 import { first, last, valueOf } from '../crdt/lattice.ts';
 import type { Draft, RecordKey } from '../crdt/record.ts';
 import { toBase64Url } from '../lib/bytes.ts';
+import { toId } from '../lib/id.ts';
 import type { JsonObject } from '../lib/json.ts';
 import { audit } from '../object/audit-trail.ts';
 import {
@@ -52,9 +53,12 @@ export function newAccount(call: Call): Outcome {
   const contact = readContacts(payload);
   requireTerms(policy, payload);
   requireRoomForAccount(call);
-  const id = accountIdFor(tx.primitives, key.thumbprint);
+  const ids = accountIdsFor(tx.primitives, key.thumbprint);
+  const id = ids.at(-1)!;
   const eab = bindExternalAccount(call, signed!, id);
   const at = tx.timestamp();
+  // Older nodes would derive another ID, so they need this record to find the account by its key.
+  if (ids.length > 1) tx.put('key', key.thumbprint, { account: first(at, id) });
   tx.create('account', id, {
     made: first(at, { createdMs: tx.now.wallMs, ...(client !== undefined && { client }) }),
     status: 'valid',
@@ -114,9 +118,14 @@ export function deactivate(tx: Transaction, account: Draft, who: Actor): void {
   audit(tx, { kind: 'account-deactivated', account: account.id, ...who });
 }
 
-/** The id of an account created with this key. */
-export function accountIdFor(primitives: Primitives, thumbprint: string): string {
-  return toBase64Url(primitives.sha256(`account/${thumbprint}`).subarray(0, 20));
+/**
+ * The IDs that an account created with this key can have. New accounts get the last one. There are
+ * two if the hash begins with a dash, which earlier releases kept.
+ */
+export function accountIdsFor(primitives: Primitives, thumbprint: string): readonly string[] {
+  const hash = primitives.sha256(`account/${thumbprint}`).subarray(0, 20);
+  const legacy = toBase64Url(hash);
+  return legacy.startsWith('-') ? [legacy, toId(hash)] : [legacy];
 }
 
 /**
@@ -140,10 +149,8 @@ export function isAccountKey(tx: Transaction, thumbprint: string): boolean {
 
 /** The records that may bind a key to an account. */
 export function placesOfKey(tx: Transaction, thumbprint: string): readonly RecordKey[] {
-  return [
-    { kind: 'account', id: accountIdFor(tx.primitives, thumbprint) },
-    { kind: 'key', id: thumbprint },
-  ];
+  const accounts = accountIdsFor(tx.primitives, thumbprint).map((id) => ({ kind: 'account', id }));
+  return [...accounts, { kind: 'key', id: thumbprint }];
 }
 
 /** The account created with a key, the one that changed to it, and its holder (`account`). */
@@ -153,7 +160,9 @@ function knownHolder(
 ): { readonly [who in 'account' | 'made' | 'changed']: Draft | undefined } {
   const places = placesOfKey(tx, thumbprint);
   tx.need(places);
-  const [made, bound] = places.map(({ kind, id }) => tx.get(kind, id));
+  const found = places.map(({ kind, id }) => tx.get(kind, id));
+  const bound = found.pop();
+  const made = found.find((account) => account !== undefined);
   const changed = bound && tx.get('account', String(valueOf(bound.fields['account'])));
   const account = [made, changed].find((candidate) => {
     return candidate !== undefined && accountKey(candidate).thumbprint === thumbprint;

@@ -262,7 +262,7 @@ export const AUTHORIZATION = kind('authorization', {
       : undefined,
 });
 
-/** Binds the thumbprint of a rolled-over key to its account. */
+/** Binds a key's thumbprint to its account, if not every release can derive the ID from the key. */
 export const KEY = kind('key', {
   fields: { account: field.first(id) },
   required: ['account'],

@@ -34,7 +34,7 @@ const VERSION: Option = { name: 'version', short: 'V', doc: 'Show the version.' 
 /** Includes the dashes that word processors substitute. */
 const DASHES = /^[-\u2013\u2014]+/;
 
-/** Account IDs, hashes and older releases' IDs can start with a dash. No option is this long. */
+/** Hashes and older releases' IDs can start with a dash. No option is this long. */
 const MADE_ID = /^[\w-]{22,}$/;
 /** EAB key ids are short enough to be mistaken for options. */
 const MADE_KID = /^[\w-]{12}$/;

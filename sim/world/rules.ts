@@ -2,7 +2,7 @@
 // and emails. The correct errors are defined in sim/check/model-rules.ts.
 // Invariant: once the limits are lifted, every client can get its last certificate.
 
-import { accountIdFor } from '../../core/acme/account.ts';
+import { accountIdsFor } from '../../core/acme/account.ts';
 import type { Policy } from '../../core/contract/policy.ts';
 import type { OrderRules, Rules } from '../../core/contract/rules.ts';
 import { cheapCrypto, clientKey } from '../lib/crypto.ts';
@@ -69,5 +69,5 @@ function closed(count: number): { readonly dns: readonly string[] } {
 /** The id of the account that a client creates with its first key. */
 function firstAccountOf(client: number): string {
   const { primitives, newKey } = cheapCrypto();
-  return accountIdFor(primitives, newKey(clientKey(client, 0)).thumbprint);
+  return accountIdsFor(primitives, newKey(clientKey(client, 0)).thumbprint).at(-1)!;
 }
