@@ -41,7 +41,7 @@ import { readCertifiable } from './gate.ts';
 import { grantingKey } from './grant.ts';
 import { askByMail } from './mail-reply.ts';
 import { recordMembers } from './persistent-record.ts';
-import { caOfChoice, chosenProfile } from './profile.ts';
+import { chosenIssuer } from './profile.ts';
 import type { Call } from './request.ts';
 import { requireRoom, requireRoomForMail } from './rules.ts';
 import { reusableOf } from './state.ts';
@@ -53,7 +53,7 @@ export function newAuthorization(call: Call): Outcome {
   const payload = signed!.payload;
   if (payload === undefined) throw problem('malformed', 'new-authz requires a payload');
   const holder = signed!.account!;
-  const ca = caOfChoice(policy, chosenProfile(call, call.signed!.account!, undefined));
+  const { ca } = chosenIssuer(call, holder, undefined);
   const reading = readCertifiable(policy, ca, holder, payload['identifier']);
   // §7.4.1: 403 for an identifier that the CA will not issue for.
   if (!reading.ok) {

@@ -8,7 +8,7 @@ import { answer, type Outcome } from '../web/answer.ts';
 import { problem } from '../web/problem.ts';
 import { offeredRenewal } from './auto-renewal.ts';
 import { issuerDomainNames } from './persistent-record.ts';
-import { caOfChoice, offersDefault, profilesIn } from './profile.ts';
+import { caOfChoice, defaultIssuerIn, hasDirectory, profilesIn } from './profile.ts';
 import type { Call } from './request.ts';
 import { offersSubdomains } from './subdomain.ts';
 
@@ -18,15 +18,13 @@ export function scopedBy(member: keyof Scope, run: (call: Call) => Outcome) {
     const { policy } = call;
     const name = call.ids[0]!;
     const scope = { [member]: name };
-    if (offersDefault(policy, scope) || profilesIn(policy, scope).length > 0) {
-      return run({ ...call, scope });
-    }
+    if (hasDirectory(policy, scope)) return run({ ...call, scope });
     const fix = policy.profiles?.has(name)
       ? `the directory of that profile is /acme/profile/${name}/directory`
       : 'check the directory URL';
     const detail =
       member === 'ca' && caById(policy, name) !== undefined
-        ? `the CA "${name}" does not accept orders; ask its operator to define a profile with ca = "${name}"`
+        ? `the CA "${name}" issues only through profiles and offers none; use /acme/directory, or ask its operator`
         : `there is no ${member === 'ca' ? 'CA' : member} "${name}"; ${fix}`;
     throw problem('malformed', detail, { status: 404, asks: 'nobody' });
   };
@@ -36,10 +34,7 @@ export function scopedBy(member: keyof Scope, run: (call: Call) => Outcome) {
 export function directory({ policy, scope = {} }: Call): Outcome {
   const { baseUrl, termsOfServiceUrl, websiteUrl } = policy;
   const offered = profilesIn(policy, scope);
-  const { caaIdentities } = caOfChoice(
-    policy,
-    offersDefault(policy, scope) ? undefined : offered[0],
-  );
+  const { caaIdentities } = defaultIssuerIn(policy, scope) ?? caOfChoice(policy, offered[0]!);
   const profiles = Object.fromEntries(
     offered.map(({ name, profile }) => [name, profile.description]),
   );

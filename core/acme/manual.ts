@@ -32,7 +32,7 @@ import {
 } from './issue.ts';
 import { requireOneKind } from './order.ts';
 import { readPeriod } from './period.ts';
-import { caOfChoice, chosenProfile, mailTerms, offersDefault, profilesIn } from './profile.ts';
+import { chosenIssuer, hasDirectory, mailTerms } from './profile.ts';
 
 export interface ManualCommand {
   /** DER, unpadded base64url. Only its key is used. */
@@ -177,15 +177,14 @@ function issuerOf(tx: Transaction, { profile, ca: given, cas }: ManualCommand) {
   const needsOwn = profile === undefined && !isWithin(cas, issuingCa(policy).id);
   const id = given ?? (needsOwn ? cas![0]! : undefined);
   const scope = id === undefined ? undefined : { ca: id };
-  const isOffered = scope && (offersDefault(policy, scope) || profilesIn(policy, scope).length > 0);
-  if (scope && !(isOffered && isWithin(cas, scope.ca))) {
+  if (scope && !(hasDirectory(policy, scope) && isWithin(cas, scope.ca))) {
     throw problem(
       'malformed',
-      `the CA "${id}" does not exist, or has no profile; check its ID, or define a profile for it`,
+      `the CA "${id}" does not exist, or requires a profile and has none; check its ID, or define a profile for it`,
     );
   }
-  const choice = chosenProfile({ tx, policy, ...(scope && { scope }) }, MANUAL_ACCOUNT, profile);
-  const ca = caOfChoice(policy, choice);
+  const call = { tx, policy, ...(scope && { scope }) };
+  const { ca, choice } = chosenIssuer(call, MANUAL_ACCOUNT, profile);
   if (!isWithin(cas, ca.id)) {
     throw problem('invalidProfile', `the profile "${choice?.name}" belongs to another CA`);
   }

@@ -32,7 +32,7 @@ import { readCertifiable } from './gate.ts';
 import { grantingKey } from './grant.ts';
 import { askByMail } from './mail-reply.ts';
 import { readPeriod } from './period.ts';
-import { type Choice, caOfChoice, chosenProfile, mailTerms, requireFitting } from './profile.ts';
+import { type Choice, chosenIssuer, mailTerms, requireFitting } from './profile.ts';
 import { isDueRenewal, replacedCertificate } from './renewal.ts';
 import type { Call } from './request.ts';
 import { hasExemptionsLeft, requireRoom, requireRoomForMail } from './rules.ts';
@@ -44,8 +44,7 @@ export function newOrder(call: Call): Outcome {
   const payload = signed!.payload;
   if (payload === undefined) throw problem('malformed', 'new-order requires a payload');
   const account = signed!.account!.id;
-  const choice = chosenProfile(call, signed!.account!, optionalString(payload, 'profile'));
-  const ca = caOfChoice(policy, choice);
+  const { ca, choice } = chosenIssuer(call, signed!.account!, optionalString(payload, 'profile'));
   const ancestors: Ancestors = new Map();
   const identifiers = readIdentifiers(call, ca, payload['identifiers'], ancestors);
   if (choice !== undefined) requireFitting(choice, identifiers);

@@ -314,10 +314,27 @@ test("a CA's directory gives the first of its profiles that the account may use"
   assert.is(client.post(path(newOrder), { identifiers }).body['profile'], 'lab');
   const standard = accepted(client.post('/acme/default/new-order', { identifiers }), 201);
   assert.is(standard.body['profile'], undefined);
-  refused(client.get('/acme/retired/directory'), 'malformed', /define a profile with ca/, 404);
+  refused(client.get('/acme/retired/directory'), 'malformed', /issues only through profiles/, 404);
   refused(client.post('/acme/none/new-order', { identifiers }), 'malformed', /no CA "none"/, 404);
   reload(client.rig, { profiles: new Map([['closed', closed]]) });
   refused(client.post(path(newOrder), { identifiers }), 'invalidProfile', /not allowed to use/);
+});
+
+test('a CA that needs no profile issues the default certificate with its current key', () => {
+  const [ca] = POLICY.cas;
+  const lab = { ...ca, issuesWithoutProfile: true, caaIdentities: ['lab.test'] };
+  const cas = [ca, { ...lab, id: 'lab.2', successorOf: 'lab' }, { ...lab, id: 'lab' }];
+  const client = offering({ short: profile() }, { cas });
+  const { newOrder, meta } = client.get('/acme/lab/directory').body;
+  assert.equal([meta.profiles, meta.caaIdentities], [undefined, ['lab.test']]);
+  const order = accepted(client.post(path(newOrder), { identifiers }), 201).body;
+  client.prove(order);
+  assert.is(client.finalize(order).body['status'], 'valid');
+  const { request } = client.rig.effects.find((effect) => effect.kind === 'issue')!;
+  assert.equal([request.ca, request.terms], ['lab.2', undefined]);
+  refused(client.get('/acme/lab.2/directory'), 'malformed', /./, 404);
+  reload(client.rig, imposing({ all: 'short' }));
+  refused(client.post(path(newOrder), { identifiers }), 'invalidProfile', /must use the profile/);
 });
 
 test.run();

@@ -1,6 +1,6 @@
 // Profiles (draft-ietf-acme-profiles): what the directory offers and how an order selects one.
 // Certificate contents are in server/ca. Invariant: an order gets the profile that it requests or is
-// rejected, and no directory offers an account more than the main one does.
+// rejected, and a profile's restrictions apply in every directory.
 
 import { type Identifier, identifierKey } from '../contract/identifier.ts';
 import { type CertificateTerms, MAIL_PURPOSE } from '../contract/issuance.ts';
@@ -29,25 +29,32 @@ export function profilesIn(policy: Policy, { ca, profile: only }: Scope): readon
     .map(([name, profile]) => ({ name, profile }));
 }
 
-/** Whether a directory offers the default certificate, which only the default CA issues. */
-export function offersDefault(policy: Policy, { ca, profile }: Scope): boolean {
-  const isDefaultCa = ca === undefined || ca === configuredId(policy, issuingCa(policy).id);
-  return isDefaultCa && profile === undefined;
+/** The CA that issues a directory's default certificate; undefined if it offers only profiles. */
+export function defaultIssuerIn(policy: Policy, { ca: id, profile }: Scope): CaPolicy | undefined {
+  if (profile !== undefined) return undefined;
+  // Of the keys of one CA, the issuing one comes first.
+  const ca = policy.cas.find((one) => id === undefined || id === configuredId(policy, one.id));
+  return ca === issuingCa(policy) || ca?.issuesWithoutProfile ? ca : undefined;
+}
+
+export function hasDirectory(policy: Policy, scope: Scope): boolean {
+  return defaultIssuerIn(policy, scope) !== undefined || profilesIn(policy, scope).length > 0;
 }
 
 /**
- * The profile of a new order: the imposed one, the requested one (§4) or the directory's. Throws if
- * they contradict each other, or if the profile is unknown or the account may not use it.
+ * The CA and profile of a new order: the imposed one, the requested one (§4) or the directory's.
+ * Throws if they contradict each other, or if the profile is unknown or the account may not use it.
  */
-export function chosenProfile(
+export function chosenIssuer(
   call: Pick<Call, 'tx' | 'policy' | 'scope'>,
   account: Draft,
   requested: string | undefined,
-): Choice | undefined {
+): { readonly ca: CaPolicy; readonly choice: Choice | undefined } {
   const { tx, policy, scope = {} } = call;
   const imposed = imposedProfile(policy, account, eabRecordOf(tx, account));
   const name = imposed ?? requested;
-  if (name === undefined && offersDefault(policy, scope)) return undefined;
+  const ca = name === undefined ? defaultIssuerIn(policy, scope) : undefined;
+  if (ca !== undefined) return { ca, choice: undefined };
   const offered = profilesIn(policy, scope);
   const choice =
     name === undefined
@@ -62,7 +69,7 @@ export function chosenProfile(
     const detail = `unknown profile "${name!.slice(0, 100)}"; this ${where} offers ${namesOf(offered)}`;
     throw problem('invalidProfile', detail);
   }
-  if (mayChoose(choice.profile, account)) return choice;
+  if (mayChoose(choice.profile, account)) return { ca: caOfChoice(policy, choice), choice };
   throw problem('invalidProfile', notAdmitted(choice.name));
 }
 
@@ -148,9 +155,7 @@ function misfit(
 }
 
 /** The issuing CA, with the profile's validity and purposes applied. */
-export function caOfChoice(policy: Policy, choice: Choice | undefined): CaPolicy {
-  const issuing = issuingCa(policy);
-  if (choice === undefined) return issuing;
+export function caOfChoice(policy: Policy, choice: Choice): CaPolicy {
   const { ca: id, validityMs } = choice.profile.terms;
   const ca = policy.cas.find((one) => one.id === id);
   if (ca === undefined) {

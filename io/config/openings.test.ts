@@ -62,4 +62,18 @@ test('what the file says is done', () => {
   assert.equal(said(CLOSED, own), []);
 });
 
+test('a CA is not opened to all accounts by losing its profile or its require_profile', () => {
+  const cas =
+    '[[ca]]\nis_default = true\n[[ca]]\nid = "lab"\nkey_file = "lab/k"\ncert_file = "lab/c"\n';
+  const profile =
+    '[profiles.providers.p]\ntype = "builtin"\n' +
+    '[profiles.providers.p.profiles.one]\ndescription = "One"\nca = "lab"\n';
+  for (const closed of [profile, 'require_profile = true\n']) {
+    assert.match(said(cas + closed, cas).join(), /^3 the CA "lab" would issue to all accounts/);
+    assert.equal(said(cas + closed, `${cas}require_profile = false\n`), []);
+    assert.equal(said(cas + closed, `${cas}require_profile = true\n`), []);
+  }
+  assert.equal(said(cas, cas), []);
+});
+
 test.run();

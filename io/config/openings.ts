@@ -3,10 +3,11 @@
 // Invariant: an explicit setting is always applied, however permissive it is.
 
 import { effectiveConfig } from './effective.ts';
-import type { ConfigError } from './error.ts';
+import { type ConfigError, quote } from './error.ts';
 import type { LoadedConfig } from './load.ts';
 import type { Path } from './locate.ts';
 import { Places } from './places.ts';
+import { isOpenByOmission, issuesWithoutProfile } from './profile-relations.ts';
 import type { Config } from './setting/config.ts';
 
 interface Guard {
@@ -76,12 +77,23 @@ export function openings(current: Config, loaded: LoadedConfig): readonly Config
       isClosed(current) && !isClosed(config) && !paths(config).some((path) => places.has(path))
     );
   });
-  return places.errorsOf(
-    found.map(({ key, section, message, open }) => {
-      const fix = `restore ${key}, or confirm the change with ${open} in [${section}]`;
-      return { path: [section], at: 'key', message, fix };
-    }),
-  );
+  const sections = found.map(({ key, section, message, open }) => {
+    const fix = `restore ${key}, or confirm the change with ${open} in [${section}]`;
+    return { path: [section], at: 'key', message, fix } as const;
+  });
+  return places.errorsOf([...sections, ...openedCas(current, config)]);
+}
+
+/** The CAs that have lost their last profile, or their `require_profile`. */
+function openedCas(current: Config, next: Config) {
+  return next.ca.flatMap((ca, index) => {
+    const before = current.ca.find(({ id }) => id === ca.id);
+    const wasClosed = before !== undefined && !issuesWithoutProfile(current, before);
+    if (!wasClosed || !isOpenByOmission(next, ca)) return [];
+    const message = `the CA ${quote(ca.id)} would issue to all accounts`;
+    const fix = 'set require_profile = true in its [[ca]], or false to confirm the change';
+    return [{ path: ['ca', index], at: 'key', message, fix } as const];
+  });
 }
 
 function isSame(left: Config, right: Config): boolean {

@@ -5,7 +5,7 @@
 import { MTC_PROFILE } from '../../core/contract/profile.ts';
 import { quote } from './error.ts';
 import type { Path } from './locate.ts';
-import type { Config, ProfileConfig } from './setting/config.ts';
+import type { CaConfig, Config, ProfileConfig } from './setting/config.ts';
 import type { Violation } from './violation.ts';
 
 const DAY_SECS = 86_400;
@@ -32,6 +32,44 @@ export function validitySecsOf(
   caDays: number,
 ): number {
   return validitySecs ?? (validityDays ?? caDays) * DAY_SECS;
+}
+
+/** Whether a CA offers the default certificate. Unless set, a profile for it turns that off. */
+export function issuesWithoutProfile(config: Config, ca: CaConfig): boolean {
+  const hasProfile = profilesIn(config).some(({ profile }) => profile.ca === ca.id);
+  return ca.isDefault || !(ca.requireProfile ?? hasProfile);
+}
+
+/** Whether a CA other than the default offers the default certificate, and no setting says so. */
+export function isOpenByOmission(config: Config, ca: CaConfig): boolean {
+  return !ca.isDefault && ca.requireProfile === undefined && issuesWithoutProfile(config, ca);
+}
+
+export function requireProfileViolations({ ca }: Config): readonly Violation[] {
+  const index = ca.findIndex(({ isDefault, requireProfile }) => isDefault && requireProfile);
+  if (index < 0) return [];
+  const message = 'require_profile does not apply to the default CA';
+  const fix = 'remove it; to impose a profile on all accounts, set profile in [policy]';
+  return [{ paths: [['ca', index, 'require_profile']], message, fix }];
+}
+
+/** Such a CA may be a retired one, which earlier releases did not let issue. */
+export function openCaWarnings(config: Config): readonly Violation[] {
+  return config.ca.flatMap((ca, index): readonly Violation[] => {
+    if (!isOpenByOmission(config, ca)) return [];
+    const message = `the CA ${quote(ca.id)} issues to all accounts at /acme/${ca.id}/directory`;
+    const fix = 'set require_profile = false to confirm that, or true if the CA is retired';
+    return [
+      {
+        paths: [
+          ['ca', index, 'id'],
+          ['ca', index],
+        ],
+        message,
+        fix,
+      },
+    ];
+  });
 }
 
 export function profileViolations(config: Config): readonly Violation[] {

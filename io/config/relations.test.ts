@@ -22,6 +22,7 @@ const BROKEN: readonly (readonly [text: string, complaint: RegExp])[] = [
   ['[database]\nurl = "mysql://h/d"\nrequire_tls = true\n', /^2:7 require_tls.*VERIFY_IDENTITY/],
   ['[database]\nurl = "postgres://h/d?sslmode=prefer"\nrequire_tls = true\n', /^2:7 require_tls/],
   ['[[ca]]\nis_default = false\n', /^2:14 no CA is marked as the default/],
+  ['[ca]\nrequire_profile = true\n', /^2:19 require_profile does not apply to the default CA/],
   ['[ca]\nis_default = false\n', /^2:14 no CA is marked as the default/],
   ['[ca]\nca_validity_years = 1\nvalidity_days = 366\n', /^3:17 certificates would outlive the CA/],
   ['[ca]\nca_validity_years = 1\nvalidity_days = 366\n', /set validity_days to at most 365/],

@@ -10,7 +10,7 @@ import type { Path } from './locate.ts';
 import { logViolations } from './log-settings.ts';
 import { emailViolations, noticeViolations } from './notice-relations.ts';
 import { hostOf, sharesAdminPort } from './peer-address.ts';
-import { profileViolations } from './profile-relations.ts';
+import { profileViolations, requireProfileViolations } from './profile-relations.ts';
 import {
   collide,
   isLoopback,
@@ -44,6 +44,7 @@ const RELATIONS: readonly Relation[] = [
   gossip,
   logViolations,
   profileViolations,
+  requireProfileViolations,
   imposedProfileViolations,
   noticeViolations,
   emailViolations,

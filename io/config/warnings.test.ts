@@ -49,8 +49,12 @@ const DOUBTFUL: readonly (readonly [text: string, warning: RegExp])[] = [
   ],
   [
     `${HOST}[[ca]]\nis_default = true\n[[ca]]\nid = "b"\nkey_file = "b.key"\ncert_file = "b.pem"\n` +
-      'crl_url = "https://ca.test:8443/ca/crl"\n',
+      'crl_url = "https://ca.test:8443/ca/crl"\nrequire_profile = false\n',
     /^9:11 this CA's CRL is not served at .*\/ca\/b\/crl"/,
+  ],
+  [
+    '[[ca]]\nis_default = true\n[[ca]]\nid = "b"\nkey_file = "b.key"\ncert_file = "b.pem"\n',
+    /^4:6 the CA "b" issues to all accounts at \/acme\/b\/directory → set require_profile/,
   ],
   [
     `${HOST}[ca]\nocsp_url = "http://ca.test/ocsp"\n`,

@@ -13,7 +13,7 @@ import type { LoadedConfig } from './load.ts';
 import { logWarnings } from './log-settings.ts';
 import { withoutSettings } from './openings.ts';
 import { Places } from './places.ts';
-import { profileWarnings } from './profile-relations.ts';
+import { openCaWarnings, profileWarnings } from './profile-relations.ts';
 import { parseListenAddress } from './setting/address.ts';
 import type { CaConfig, Config } from './setting/config.ts';
 import type { Violation } from './violation.ts';
@@ -28,6 +28,7 @@ const WARNINGS: readonly ((config: Config) => readonly Violation[])[] = [
   mailAddresses,
   logWarnings,
   profileWarnings,
+  openCaWarnings,
 ];
 
 /** The warnings in file order. Reads the CA certificates that exist. */

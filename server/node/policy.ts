@@ -10,7 +10,7 @@ import { CHALLENGE_TYPES } from '../../core/contract/validation.ts';
 import { toBase64, toBase64Url } from '../../core/lib/bytes.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import { defaultFirst } from '../../io/config/derived.ts';
-import type { CaConfig, Config } from '../../io/config/index.ts';
+import { type CaConfig, type Config, issuesWithoutProfile } from '../../io/config/index.ts';
 import type { CertificateAuthority, OpenedCa } from '../ca/ca.ts';
 import { OID } from '../x509/oids.ts';
 import { profilesOf } from './profiles.ts';
@@ -96,7 +96,10 @@ function caPolicies(
 ): [CaPolicy, ...CaPolicy[]] {
   const all = defaultFirst(config.ca).flatMap((ca) => {
     const first = authorities.get(ca.id)!;
-    return issuingFirst(first, nowMs).map((authority) => caPolicy(ca, authority, nowMs));
+    const isOpen = !ca.isDefault && issuesWithoutProfile(config, ca);
+    return issuingFirst(first, nowMs).map((authority) => {
+      return { ...caPolicy(ca, authority, nowMs), ...(isOpen && { issuesWithoutProfile: true }) };
+    });
   });
   const logCa = authorities.get(LOG_CA);
   const own = config.ca.find(({ isDefault }) => isDefault)!;

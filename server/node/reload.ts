@@ -6,7 +6,7 @@ import { sharesAdminPort } from '../../io/config/peer-address.ts';
 
 /**
  * Keys of `server` that take effect at once, as `profiles`, `policy`, `email_challenge`, `notices`, `log.level`,
- * `gossip.peers`, `ca.caa_identities` and `attestation.devices` do.
+ * `gossip.peers`, `ca.caa_identities`, `ca.require_profile` and `attestation.devices` do.
  */
 export const LIVE_SERVER = [
   'orderExpirySecs',
@@ -60,8 +60,8 @@ export function reloadChanges(
   const needsPort = sharesAdminPort({ admin, gossip: withNewPeers }) && !sharesAdminPort(started);
   const gossip = needsPort ? current.gossip : withNewPeers;
   const ca = current.ca.map((own) => {
-    const { caaIdentities } = loaded.ca.find(({ id }) => id === own.id) ?? own;
-    return { ...own, caaIdentities };
+    const { caaIdentities, requireProfile } = loaded.ca.find(({ id }) => id === own.id) ?? own;
+    return { ...own, caaIdentities, requireProfile };
   });
   const attestation = { ...current.attestation, devices: loaded.attestation.devices };
   const { profiles, policy, emailChallenge, notices } = loaded;

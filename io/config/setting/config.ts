@@ -87,6 +87,8 @@ export interface DatabaseConfig {
 export interface CaConfig {
   readonly id: string;
   readonly isDefault: boolean;
+  /** See `issuesWithoutProfile` for the default. */
+  readonly requireProfile: boolean | undefined;
   /** A path or a PKCS#11 URI, like `rootKeyFile`. */
   readonly keyFile: string;
   readonly keyPasswordFile: string | undefined;

@@ -19,6 +19,15 @@ export const CA: Keys<CaConfig> = {
     doc: 'Serve this CA at /acme/directory. If you have several CAs, set this on exactly one.',
     breaks: 'It issues for clients that do not select a CA.',
   },
+  require_profile: {
+    type: 'flag',
+    optional: true,
+    example: false,
+    doc:
+      'For a CA other than the default: issue only through profiles. If false, /acme/ID/directory ' +
+      'also offers the default certificate. Default: true if a profile names this CA.',
+    breaks: 'Set it to true for a retired CA, which should only serve its CRL and OCSP.',
+  },
   key_file: {
     type: 'text',
     format: 'key-location',

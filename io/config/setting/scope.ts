@@ -16,7 +16,8 @@ const SCOPES: Table = {
   '': { shared: 'base_url former_base_urls', perNode: 'listen_addr ca_listen_addr' },
   database: { perNode: 'url password max_connections require_tls' },
   'ca.*': {
-    shared: 'id is_default validity_days crl_url ocsp_url crl_next_update_secs caa_identities',
+    shared: `id is_default require_profile validity_days crl_url ocsp_url crl_next_update_secs
+      caa_identities`,
     // The second line only applies when a CA certificate is created.
     perNode: `key_file key_password_file require_encrypted_key cert_file root_key_file root_cert_file
       key_type ca_validity_years common_name organization name_constraints`,
