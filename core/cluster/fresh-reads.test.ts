@@ -56,20 +56,30 @@ test('a node that reaches no peer serves what it has', () => {
   assert.is(read('authorization').body['status'], 'pending');
 });
 
-test('a creator that still calls out but accepts no calls, as while it stops, causes no 503', () => {
+/** Reads a ready order on `b`, while these peers keep calling `b` but accept no calls. */
+function readWhileStopping(...peers: readonly string[]) {
   const scene = started();
   const { cluster, client, read } = scene;
   prove(scene);
   assert.is(read('order').body['status'], 'ready');
-  cluster.stop('a');
+  for (const peer of peers) cluster.stop(peer);
   const survivor = cluster.rig('b');
   const advance = survivor.advance.bind(survivor);
   survivor.advance = (ms) => {
-    survivor.submit({ kind: 'polled', from: 'a', question: null, answer: null });
+    for (const from of peers)
+      survivor.submit({ kind: 'polled', from, question: null, answer: null });
     advance(ms);
   };
   client.rig = survivor;
-  assert.is(read('order').body['status'], 'ready');
+  return read('order');
+}
+
+test('a creator that still calls out but accepts no calls, as while it stops, causes no 503', () => {
+  assert.is(readWhileStopping('a').body['status'], 'ready');
+});
+
+test('two such peers cause a 503, because both copies of a status may be there', () => {
+  assert.is(readWhileStopping('a', 'c').status, 503);
 });
 
 test('a peer that may have a later status and does not respond causes a 503', () => {

@@ -1,7 +1,8 @@
 // Keeps a client from seeing an order or authorization go backwards when another node takes over
 // serving it. The node that served it before has pushed every status that it showed to one peer
 // (core/gossip/acknowledgements.ts), but that need not be this one, so this node syncs first.
-// Invariant: such a request is served only after all reachable members have answered a sync.
+// Invariant: such a request is served only after a sync with all reachable members, or with all
+// members but one.
 
 import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
@@ -21,15 +22,15 @@ const barrierOf = slot((_: Memory) => ({ isRepeated: false }));
 /** Call this before answering from a stored order or authorization. May throw 503. */
 export function requireFresh(tx: Transaction, key: RecordKey): void {
   const { gossip } = tx.node;
-  if (gossip === undefined || !mayBeStale(tx, gossip, key) || tx.syncBarrier(BEFORE)) return;
-  // The peer that missed this barrier may have the latest status, so it gets a second chance.
+  if (gossip === undefined || !mayBeStale(tx, gossip, key)) return;
+  // Every status that was shown is on two nodes, so one member may be missing.
+  if (tx.syncBarrier(BEFORE, 'all but one')) return;
+  // More are missing. The next barrier leaves out those that have turned out to be unreachable.
   const barrier = barrierOf(tx.memory);
   if (!barrier.isRepeated) {
     barrier.isRepeated = true;
     tx.repeatBarrier(BEFORE);
   }
-  // A peer that is stopping still calls us, so it counts as reachable again after each failure.
-  if (tx.syncBarrier(BEFORE, 'still reachable')) return;
   throw problem(BUSY, 'some cluster nodes did not respond in time; try again', {
     status: 503,
     headers: { 'Retry-After': String(LIMITS.retryAfterSecs) },

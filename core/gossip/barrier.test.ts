@@ -342,7 +342,7 @@ test('who comes during a wave waits for the next one, which keeps its distance',
   assert.is.not(second.id, first.id);
   assert.is(waves.mayBegin(2_000), false, 'one at a time');
   waves.failed('x');
-  assert.equal(waves.takeEnded(1_010), { key: first, asked: 'still reachable', late: [] });
+  assert.equal(waves.takeEnded(1_010), { key: first, asked: 'all but one', late: [] });
   assert.is(waves.mayBegin(1_010), false);
   assert.is(waves.nextMonoMs, 1_000 + LIMITS.barrierPauseMs);
   assert.is(waves.mayBegin(waves.nextMonoMs), true);
@@ -367,7 +367,7 @@ test('each peer that keeps waves waiting is named when it begins to', () => {
 test('a wave ends by itself', () => {
   const waves = new Barrier();
   const key = enter(waves);
-  waves.begin(1_000, 'all', ['x'], ['x']);
+  waves.begin(1_000, 'reachable', ['x'], ['x']);
   assert.is(waves.nextMonoMs, 1_000 + LIMITS.barrierMs);
   assert.equal(waves.takeEnded(1_000 + LIMITS.barrierMs), { key, asked: 'partial', late: ['x'] });
   assert.is(waves.nextMonoMs, Number.POSITIVE_INFINITY);

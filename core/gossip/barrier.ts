@@ -14,8 +14,10 @@ interface Running {
   readonly endMonoMs: number;
   /** Peers that have yet to respond; true once a request that counts has been sent. */
   readonly left: Map<string, boolean>;
-  /** The members that it covers; `partial` once a peer has held back records. */
-  asked: Coverage | 'partial';
+  /** The members that it asks. */
+  readonly asked: Coverage;
+  /** How many of them have failed. */
+  failures: number;
 }
 
 /** The result of a barrier. */
@@ -64,7 +66,7 @@ export class Barrier {
     called: readonly string[],
   ): void {
     const left = new Map(peers.map((peer) => [peer, called.includes(peer)]));
-    this.#running = { endMonoMs: monoMs + LIMITS.barrierMs, left, asked: circle };
+    this.#running = { endMonoMs: monoMs + LIMITS.barrierMs, left, asked: circle, failures: 0 };
     this.#number++;
     this.#isWanted = false;
     this.#nextMonoMs = monoMs + LIMITS.barrierPauseMs;
@@ -81,26 +83,22 @@ export class Barrier {
     return counts !== false;
   }
 
-  /** Notes that the sync with a peer has failed. */
+  /** Notes that a peer will not respond, or not in full. */
   failed(peer: string): void {
-    if (this.#running?.left.delete(peer) && this.#running.asked !== 'partial')
-      this.#running.asked = 'still reachable';
-  }
-
-  /** Notes that a peer has records that must wait for a later round. */
-  deferred(peer: string): void {
-    if (this.#running?.left.delete(peer)) this.#running.asked = 'partial';
+    if (this.#running?.left.delete(peer)) this.#running.failures++;
   }
 
   /** Returns the result of a barrier that has ended, once. */
   takeEnded(monoMs: number): Ended | undefined {
     if (this.#running === undefined) return undefined;
-    const { left, endMonoMs, asked } = this.#running;
+    const { left, endMonoMs, asked, failures } = this.#running;
     if (left.size > 0 && monoMs < endMonoMs) return undefined;
     this.#running = undefined;
     const late = [...left.keys()].filter((peer) => !this.#late.has(peer));
     this.#late = new Set(left.keys());
-    return { key: keyOf(this.#number), asked: left.size === 0 ? asked : 'partial', late };
+    const missed = failures + left.size;
+    const incomplete = missed === 1 && asked === 'all' ? 'all but one' : 'partial';
+    return { key: keyOf(this.#number), asked: missed === 0 ? asked : incomplete, late };
   }
 }
 

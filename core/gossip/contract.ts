@@ -208,10 +208,10 @@ export type GossipEffect =
   | { readonly kind: 'piggyback'; readonly body: Json };
 
 /**
- * The members that a barrier has heard from. Each level includes the ones before it. `reachable`
- * refers to its start, and `still reachable` leaves out those whose sync then failed.
+ * The members that a barrier has heard from, weakest first. `all but one` means that it asked all
+ * members and one of them failed; in the others, every member that it asked has responded.
  */
-export const COVERAGES = ['still reachable', 'reachable', 'just gone', 'all'] as const;
+export const COVERAGES = ['all but one', 'reachable', 'just gone', 'all'] as const;
 export type Coverage = (typeof COVERAGES)[number];
 
 /**

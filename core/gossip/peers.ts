@@ -114,7 +114,7 @@ export class Peers {
       this.#membership.left(peer);
       this.#rounds.answered(peer, monoMs);
     }
-    if (isResponse && result.isDeferred) this.barrier.deferred(peer);
+    if (isResponse && result.isDeferred) this.barrier.failed(peer);
     // A response to a request from before the barrier does not count for it.
     const isStale = isResponse && !this.barrier.answered(peer, followUp === 'rest');
     if (this.#membership.members.has(peer)) {
