@@ -34,6 +34,7 @@ import type { Validator } from '../../io/validate/validator.ts';
 import type { LogCa } from '../issuance-log/log-ca.ts';
 import { withVotes } from '../issuance-log/vote-file.ts';
 import type { PeerView } from '../peer/endpoints.ts';
+import { Handover } from '../peer/handover.ts';
 import { Notices, say } from '../peer/peer-log.ts';
 import { SignerUnavailable } from '../x509/signer.ts';
 import { type CaFiles, readCaFiles } from './authorities.ts';
@@ -117,7 +118,7 @@ export class Engine {
   #policy: Policy;
   #running: Running | undefined;
   #closed = false;
-  #isLeaving = false;
+  readonly #handover = new Handover();
   /** The server's own certificates that are not in the database yet. */
   readonly #unrecorded: OwnCertificate[] = [];
   #fault = 'starting';
@@ -154,7 +155,7 @@ export class Engine {
   /** Undefined when the node is ready, else why it is not. */
   get fault(): string | undefined {
     if (this.#running === undefined) return this.#fault;
-    if (this.#isLeaving) return 'stopping';
+    if (this.#handover.hasBegun) return 'stopping';
     return this.#clockFault ?? this.#running.node.unready ?? this.#tokens.outage?.fault;
   }
 
@@ -196,7 +197,7 @@ export class Engine {
     if (cluster === undefined) return 'alone';
     if (this.#running?.membership === undefined) return 'stopped';
     const { driver, membership } = this.#running;
-    return { driver, isLeaving: this.#isLeaving, settings: cluster.settings, ...membership };
+    return { driver, handover: this.#handover, settings: cluster.settings, ...membership };
   };
 
   /** The view of this node for handling operator requests. */
@@ -253,10 +254,14 @@ export class Engine {
     this.#running?.driver.submit({ kind: 'configure', policy: current, peers });
   }
 
-  /** Hands work and records to peers before stopping. Returns the URLs of those still behind. */
+  /**
+   * Hands work and records to peers before stopping, and waits for forwarded requests to end. A
+   * second call hands over their writes too. Returns the URLs of the peers that are still behind.
+   */
   async leave(): Promise<readonly string[]> {
-    this.#isLeaving = true;
+    const forwarded = this.#handover.begin();
     const result = await this.#running?.driver.command({ kind: 'leave' });
+    await forwarded;
     return result?.ok ? (result.value.lacking ?? []) : [];
   }
 

@@ -23,6 +23,7 @@ import type { SharedSettings } from '../../io/config/shared.ts';
 import { type Driver, ExchangeFault } from '../../io/driver/driver.ts';
 import type { Metrics } from '../../io/metrics.ts';
 import type { Calls } from './calls.ts';
+import type { Handover } from './handover.ts';
 import type { Intake, Ticket } from './intake.ts';
 import { MUX_PATH } from './mux-frames.ts';
 import { GOSSIP_PATHS, type GossipPathName } from './paths.ts';
@@ -35,8 +36,7 @@ export interface PeerSide {
   readonly channel: Channel;
   readonly driver: Pick<Driver, 'serve' | 'request' | 'submit' | 'command'>;
   readonly calls: Pick<Calls, 'met' | 'calledBy' | 'fault' | 'clocks'>;
-  /** The node is about to stop. */
-  readonly isLeaving: boolean;
+  readonly handover: Handover;
   readonly clusterSecret: Uint8Array;
   /** The cluster's shared settings, for a joining node. */
   readonly settings: () => SharedSettings;
@@ -115,7 +115,7 @@ async function answerFast(
 
 /** Serves a forwarded request like a direct one, and abandons it if the peer disconnects. */
 function answerRequest(
-  { driver, calls, isLeaving }: PeerSide,
+  { driver, calls, handover }: PeerSide,
   { socket }: Caller,
   from: string,
   { target, isSpent, body, client }: Extract<FastCall, { kind: 'relay' }>,
@@ -123,10 +123,10 @@ function answerRequest(
   // This node's clock is wrong.
   if (calls.fault !== undefined) return Promise.resolve('not taken');
   // The forwarding node will serve the client itself, so send it our writes first.
-  if (isLeaving) return driver.command({ kind: 'leave', to: from }).then(() => 'not taken');
+  if (handover.hasBegun) return driver.command({ kind: 'leave', to: from }).then(() => 'not taken');
   const plain = { method: 'POST', target, contentType: 'application/jose+json', body };
   const web = client === undefined ? plain : { ...plain, client };
-  return new Promise((resolve) => {
+  const outcome = new Promise<Relayed | Unanswered>((resolve) => {
     let abandon = (): void => {};
     const hangUp = (): void => {
       abandon();
@@ -140,6 +140,7 @@ function answerRequest(
     };
     abandon = driver.request(web, answered, { from, isSpent });
   });
+  return handover.track(outcome);
 }
 
 /** The result of a call: a sealed body or a line of error text. */
