@@ -114,6 +114,29 @@ test('frames are read the same wherever the stream is split', () => {
   }
 });
 
+test('the start of a frame does not keep a large frame before it in memory', () => {
+  const reader = new FrameReader();
+  const next = encodeFrame(2, 200, Buffer.from('next'));
+  const chunk = Buffer.concat([encodeFrame(1, 200, Buffer.alloc(100_000)), next.subarray(0, 8)]);
+  reader.read(chunk);
+  chunk.fill(0);
+  assert.equal(reader.read(next.subarray(8)), [{ id: 2, status: 200, body: Buffer.from('next') }]);
+});
+
+test('a shortage of connections closes an unused connection, but not a busy one', async () => {
+  await withPeer(async (peer) => {
+    const post = await peer.connect();
+    const unused = await peer.rawSocket();
+    const call = post('hold');
+    await peer.untilHeld();
+    peer.server.closeIdleConnections();
+    await closed(unused);
+    assert.is(String((await post('next')).body), 'next');
+    peer.held[0]!();
+    await call;
+  });
+});
+
 test('calls share one connection, and a slow one delays no other', async () => {
   await withPeer(async (peer) => {
     const post = await peer.connect();

@@ -16,6 +16,8 @@ import {
 } from '../peer/mux-frames.ts';
 import { HTTP_LIMITS } from './http.ts';
 
+/** A connection counts as busy for this long after a call. */
+const BUSY_MS = 1_000;
 const UNAVAILABLE =
   'HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 0\r\n\r\n';
 
@@ -59,7 +61,8 @@ export function acceptMux(server: Server, endpoints: Pick<Endpoints, 'openMux'>)
   // The HTTP server no longer tracks an upgraded socket, but its `close` still waits for it.
   const { closeIdleConnections, closeAllConnections } = server;
   server.closeIdleConnections = () => {
-    for (const session of sessions) session.finish();
+    // A server that still listens is only short of connections, and this one replaces many.
+    for (const session of sessions) if (!(server.listening && session.isBusy)) session.finish();
     closeIdleConnections.call(server);
   };
   server.closeAllConnections = () => {
@@ -74,6 +77,7 @@ class Session {
   readonly #endpoint: MuxEndpoint;
   readonly #reader = new FrameReader();
   #inFlight = 0;
+  #answeredMs = Number.NEGATIVE_INFINITY;
   #isFinishing = false;
   /** When the first byte of the incomplete frame arrived. */
   #frameStartedMs = 0;
@@ -87,6 +91,10 @@ class Session {
     socket.on('drain', () => socket.resume());
     socket.once('end', () => this.destroy());
     socket.once('close', () => endpoint.buffer.release());
+  }
+
+  get isBusy(): boolean {
+    return this.#inFlight > 0 || performance.now() < this.#answeredMs + BUSY_MS;
   }
 
   /** Rejects further calls, and closes once those in flight are answered. */
@@ -114,6 +122,7 @@ class Session {
     this.#inFlight++;
     const answer = this.#isFinishing ? undefined : await this.#endpoint.answer(request);
     this.#inFlight--;
+    if (answer?.status === 200) this.#answeredMs = performance.now();
     if (!this.#socket.writable) return;
     const { status, body } = answer ?? { status: CLOSING, body: '' };
     const bytes = typeof body === 'string' ? Buffer.from(body) : body;

@@ -54,7 +54,8 @@ export class FrameReader {
       frames.push({ id: rest.readUInt32BE(4), status: rest.readUInt16BE(8), body });
       rest = rest.subarray(this.#needed);
     }
-    this.#chunks = rest.length === 0 ? [] : [rest];
+    // A copy, because a view would keep the completed frames in memory without counting them.
+    this.#chunks = rest.length === 0 ? [] : [frames.length === 0 ? rest : Buffer.from(rest)];
     this.#buffered = rest.length;
     return frames;
   }
