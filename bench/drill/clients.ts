@@ -41,6 +41,8 @@ export class Clients {
   readonly #keyAuthorizations: Map<string, string>;
   readonly #running: Promise<unknown>;
   #isStopped = false;
+  #isPaused = false;
+  readonly #flows = new Set<Promise<void>>();
 
   constructor(directoryUrl: string, keyAuthorizations: Map<string, string>) {
     this.#keyAuthorizations = keyAuthorizations;
@@ -59,14 +61,30 @@ export class Clients {
     await this.#running;
   }
 
+  /** Runs an action between flows: those in flight end first, and none starts meanwhile. */
+  async pauseFor(action: () => Promise<void>): Promise<void> {
+    this.#isPaused = true;
+    await Promise.all(this.#flows);
+    await action();
+    this.#isPaused = false;
+  }
+
   async #run(session: Session, index: number): Promise<void> {
     let account: Signer | undefined;
-    for (let flow = 0; !this.#isStopped; flow++) {
+    const attempt = async (name: string): Promise<void> => {
       try {
         account ??= await register(session);
-        await this.#order(session, account, `c${index}-${flow}.drill.test`);
+        await this.#order(session, account, name);
       } catch (error) {
         this.failures.push((error as Error).message);
+      }
+    };
+    for (let number = 0; !this.#isStopped; number++) {
+      if (!this.#isPaused) {
+        const flow = attempt(`c${index}-${number}.drill.test`);
+        this.#flows.add(flow);
+        await flow;
+        this.#flows.delete(flow);
       }
       await sleep(PAUSE_MS);
     }

@@ -86,7 +86,7 @@ async function upgrade(program: string): Promise<void> {
     return drill.changeChain(() => drill.run(0, 'ca renew', program));
   });
   await drill.step('refuse a new root while older nodes remain', async () => {
-    await upgradeNode(cluster, 0);
+    await upgradeOldNode(0);
     const outcome = await drill.run(0, 'ca new-root --new-root-key new-root.key').catch(String);
     if (!outcome.includes('every node must support')) throw new Error(`not refused: ${outcome}`);
   });
@@ -94,8 +94,16 @@ async function upgrade(program: string): Promise<void> {
     return drill.changeChain(() => drill.run(0, 'ca renew'));
   });
   await drill.step('upgrade the other nodes', async () => {
-    for (const node of [1, 2]) await upgradeNode(cluster, node);
+    for (const node of [1, 2]) await upgradeOldNode(node);
   });
+}
+
+/**
+ * An earlier release can stop before it has pushed its last order, and the client then gets a 503.
+ * `npm run cluster -- --from` tests upgrades under load, with clients that retry.
+ */
+function upgradeOldNode(node: number): Promise<void> {
+  return clients.pauseFor(() => upgradeNode(cluster, node));
 }
 
 async function rollOver(): Promise<void> {
