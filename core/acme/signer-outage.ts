@@ -7,7 +7,7 @@ import type { Akamu, Context, Transaction } from '../contract/akamu.ts';
 import type { Draft } from '../crdt/record.ts';
 import { caOf, orderSpec } from '../object/records.ts';
 import { slot } from '../runtime/context.ts';
-import { ACTIVE, forPage } from '../runtime/jobs.ts';
+import { ACTIVE, forPage, stillActive } from '../runtime/jobs.ts';
 import { release } from '../runtime/leases.ts';
 import type { Job } from '../runtime/module.ts';
 import { loadForGate } from './issue.ts';
@@ -83,10 +83,9 @@ export function retryJob(resume: (tx: Transaction, order: Draft) => void): Job<A
         const due = rows.filter((row) => postponed.has(caOf(orderSpec(row))));
         tx.need(due.map(({ kind, id }) => ({ kind, id })));
         loadForGate(tx, due);
-        for (const { id } of due) {
-          // The row is as old as its load.
-          const order = tx.get('order', id);
-          if (order?.fields['status'] === ACTIVE) resume(tx, order);
+        for (const row of due) {
+          const order = stillActive(tx, row);
+          if (order !== undefined) resume(tx, order);
         }
       }),
   };

@@ -130,7 +130,7 @@ function watchJob(kind: string): Job {
 }
 
 /** A row is as old as its load: since then the work may have finished or changed hands. */
-function stillActive(tx: Transaction, row: Record): Record | undefined {
+export function stillActive(tx: Transaction, row: Record): Record | undefined {
   const record = tx.stored(keyOf(row));
   return record && tx.replica.schema.stateOf(record) === ACTIVE ? record : undefined;
 }

@@ -18,8 +18,12 @@ interface Parameters {
 }
 
 /** An EncryptedPrivateKeyInfo, as DER. */
-export function encryptWithPassword(content: Uint8Array, password: string): Uint8Array {
-  const parameters = { salt: randomBytes(16), iterations: ITERATIONS, iv: randomBytes(16) };
+export function encryptWithPassword(
+  content: Uint8Array,
+  password: string,
+  iterations: number = ITERATIONS,
+): Uint8Array {
+  const parameters = { salt: randomBytes(16), iterations, iv: randomBytes(16) };
   const cipher = createCipheriv(CIPHER, keyOf(password, parameters), parameters.iv);
   return sequence(algorithmOf(parameters), octetString(cipher.update(content), cipher.final()));
 }

@@ -5,10 +5,10 @@
 // Invariant: a secret only grows, and two nodes with the same seeds agree on the current one.
 // Never here: where it is stored (server/ca/cluster-secret-file.ts).
 
-import { createHmac } from 'node:crypto';
 import { compareText } from '../../core/crdt/canonical.ts';
 import { fromBase64Url, toBase64Url } from '../../core/lib/bytes.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
+import { hkdfExpand } from '../crypto/hkdf.ts';
 
 export const SEED_BYTES = 32;
 
@@ -87,12 +87,12 @@ export class ClusterSecret {
   /** The 32-byte key that is now in use for a purpose. */
   key(purpose: Purpose): Uint8Array {
     const { label, rotates } = PURPOSES[purpose];
-    return expand(this.#seeds.at(rotates ? 0 : -1)!.bytes, label);
+    return hkdfExpand(this.#seeds.at(rotates ? 0 : -1)!.bytes, label);
   }
 
   /** The current key and all earlier ones, newest first. Use them only to decrypt stored data. */
   keys(purpose: Purpose): readonly Uint8Array[] {
-    return this.#seeds.map(({ bytes }) => expand(bytes, PURPOSES[purpose].label));
+    return this.#seeds.map(({ bytes }) => hkdfExpand(bytes, PURPOSES[purpose].label));
   }
 
   /** This secret with a new random seed. */
@@ -113,11 +113,6 @@ export class ClusterSecret {
 }
 
 function seedOf(generation: number, bytes: Uint8Array): Seed {
-  const fingerprint = toBase64Url(expand(bytes, 'cluster secret fingerprint').subarray(0, 12));
+  const fingerprint = toBase64Url(hkdfExpand(bytes, 'cluster secret fingerprint').subarray(0, 12));
   return { generation, bytes, fingerprint };
-}
-
-/** The first block of HKDF-Expand (RFC 5869 §2.3). */
-function expand(seed: Uint8Array, label: string): Uint8Array {
-  return new Uint8Array(createHmac('sha256', seed).update(`${label}\x01`).digest());
 }

@@ -42,12 +42,18 @@ export function signChainRecord({ certificates, ...rest }: ChainRecord, key: Sig
   return toPem(CHAIN_LABEL, content) + toPem(SIGNATURE_LABEL, key.sign(content));
 }
 
+/** The certificates in a replicated file; none if it is malformed. */
+export function readableCertificates({ pem }: LaterFile): readonly Certificate[] {
+  const reading = attempt('the certificate', () => certificatesIn(pem));
+  return reading.ok ? reading.value : [];
+}
+
 /** The valid and complete records among these files, oldest first. */
 export function chainRecordsIn(files: readonly LaterFile[]): readonly StoredChain[] {
   const known = new Map(
-    files.flatMap(({ pem, atMs }) => {
-      const reading = attempt('it', () => certificatesIn(pem));
-      return (reading.ok ? reading.value : []).map((one) => [idOf(one), { one, atMs }] as const);
+    files.flatMap((file) => {
+      const { atMs } = file;
+      return readableCertificates(file).map((one) => [idOf(one), { one, atMs }] as const);
     }),
   );
   const records = files.flatMap(({ pem, ...file }): StoredChain[] => {

@@ -7,8 +7,7 @@ import { equalBytes } from '../../core/lib/bytes.ts';
 import { REVOCATION_REASONS } from '../../core/object/revocation-reason.ts';
 import type { Certificate } from '../x509/certificate.ts';
 import type { RevocationList } from '../x509/crl-reader.ts';
-import { attempt } from '../x509/refusal.ts';
-import { certificatesIn } from './checks.ts';
+import { readableCertificates } from './chain-record.ts';
 import { CaError } from './config.ts';
 import type { CaFiles, LaterFile, Revocation } from './maker.ts';
 import { rootListIn } from './root-list.ts';
@@ -82,9 +81,4 @@ function entriesFor(
 function listsIn(later: readonly LaterFile[], all: readonly CaFiles[]): readonly RevocationList[] {
   const parents = [...new Set(all.flatMap(({ above }) => above))];
   return later.flatMap(({ pem }) => parents.flatMap((parent) => rootListIn(pem, parent) ?? []));
-}
-
-function readableCertificates({ pem }: LaterFile): readonly Certificate[] {
-  const reading = attempt('the certificate', () => certificatesIn(pem));
-  return reading.ok ? reading.value : [];
 }

@@ -7,7 +7,8 @@ import { toPem } from '../../io/files/pem.ts';
 import { dayOf } from '../../io/printable.ts';
 import { saveCertificates } from '../ca/cert-file.ts';
 import { isSignedBy } from '../ca/chain.ts';
-import { certificatesIn, readCertFile } from '../ca/checks.ts';
+import { readableCertificates } from '../ca/chain-record.ts';
+import { readCertFile } from '../ca/checks.ts';
 import { CaError, caPaths } from '../ca/config.ts';
 import { loadIfPresent } from '../ca/files.ts';
 import type { CaFiles } from '../ca/maker.ts';
@@ -199,13 +200,13 @@ function updateRootFile({ ca, context }: CaSession, root: Certificate): void {
   }
 }
 
-/** The serial numbers of all known certificates that this root has issued for the CA. */
+/** All known certificates that this root has issued for the CA. */
 function certificatesUnder(
   { ca, later = [] }: CaSession,
   { root }: Ceremony,
 ): readonly Certificate[] {
   const first = loadIfPresent(caPaths(ca))!.issuer.certificate;
-  const all = [first, ...later.flatMap(({ pem }) => certificatesIn(pem))];
+  const all = [first, ...later.flatMap(readableCertificates)];
   return all.filter((each) => !isSelfIssued(each) && isSignedBy(each, root.certificate));
 }
 

@@ -3,7 +3,7 @@
 // Invariant: a private key is created sensitive and non-extractable, and nothing is overwritten.
 
 import { createPublicKey, hash, type JsonWebKey, randomBytes } from 'node:crypto';
-import { equalBytes } from '../../core/lib/bytes.ts';
+import { equalBytes, toBase64Url } from '../../core/lib/bytes.ts';
 import type { KeyType } from '../../io/config/setting/config.ts';
 import type { TokenUri } from '../../io/config/setting/token-uri.ts';
 import {
@@ -81,12 +81,12 @@ export class TokenObjects {
     const { kty, crv } = kindOf(type);
     const sign = (input: Uint8Array): Buffer => this.#session.sign(key, FAMILIES[kty].sign, input);
     const bytes = decode(message);
-    if (kty === 'OKP') return encode(sign(bytes));
+    if (kty === 'OKP') return toBase64Url(sign(bytes));
     if (kty === 'RSA')
-      return encode(sign(sequence(SHA256, octetString(hash('sha256', bytes, 'buffer')))));
+      return toBase64Url(sign(sequence(SHA256, octetString(hash('sha256', bytes, 'buffer')))));
     const pair = sign(hash(CURVES[crv!].digest, bytes, 'buffer'));
     const [r, s] = [pair.subarray(0, pair.length / 2), pair.subarray(pair.length / 2)];
-    return encode(sequence(unsignedInteger(r), unsignedInteger(s)));
+    return toBase64Url(sequence(unsignedInteger(r), unsignedInteger(s)));
   }
 
   generate(type: KeyType): null {
@@ -125,7 +125,7 @@ export class TokenObjects {
   readSecret(label: string): string | null {
     // Nodes that share a token may have stored one each at the same moment. All pick the same.
     const values = this.#session.find(secretNamed(label)).map((object) => {
-      return encode(this.#session.read(object, CKA.value));
+      return toBase64Url(this.#session.read(object, CKA.value));
     });
     return values.sort()[0] ?? null;
   }
@@ -151,7 +151,7 @@ export class TokenObjects {
     const keyType = session.readNumber(key, CKA.keyType);
     if (keyType === FAMILIES.RSA.keyType) {
       const [n, e] = [CKA.modulus, CKA.publicExponent].map((type) =>
-        encode(session.read(key, type)),
+        toBase64Url(session.read(key, type)),
       );
       return { kty: 'RSA', n: n!, e: e! };
     }
@@ -165,14 +165,14 @@ export class TokenObjects {
     // Tokens return the point bare or in an OCTET STRING, so it is taken from the end.
     const point = session.read(publicKey, CKA.ecPoint);
     if (keyType === FAMILIES.OKP.keyType && point.length <= 34) {
-      return { kty: 'OKP', crv: 'Ed25519', x: encode(point.subarray(-32)) };
+      return { kty: 'OKP', crv: 'Ed25519', x: toBase64Url(point.subarray(-32)) };
     }
     const parameters = session.read(publicKey, CKA.ecParams);
     const [crv, curve] =
       Object.entries(CURVES).find(([, { oid }]) => equalBytes(oid, parameters)) ?? [];
     if (crv === undefined || curve === undefined) throw new Error(UNSUPPORTED);
     const [x, y] = [point.subarray(-2 * curve.bytes, -curve.bytes), point.subarray(-curve.bytes)];
-    return { kty: 'EC', crv, x: encode(x), y: encode(y) };
+    return { kty: 'EC', crv, x: toBase64Url(x), y: toBase64Url(y) };
   }
 
   /** The attributes of a new public key and a new private key. */
@@ -213,10 +213,6 @@ function secretNamed(label: string): Template {
     [CKA.private, true],
     [CKA.label, label],
   ];
-}
-
-function encode(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString('base64url');
 }
 
 function decode(text: string): Buffer {

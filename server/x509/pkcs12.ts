@@ -2,7 +2,7 @@
 // encrypted; a MAC protects the whole file.
 // Invariant: OpenSSL, Java and GnuTLS open both variants with the same password.
 
-import { createCipheriv, createHmac, hash, pbkdf2Sync, randomBytes } from 'node:crypto';
+import { createCipheriv, createHmac, hash, randomBytes } from 'node:crypto';
 import {
   encode,
   explicit,
@@ -14,6 +14,7 @@ import {
   setOf,
   TAG,
 } from '../../io/crypto/der.ts';
+import { encryptWithPassword } from '../../io/crypto/pbes2.ts';
 import { encodedOid } from './oids.ts';
 
 export interface Pkcs12Content {
@@ -35,10 +36,6 @@ const ID = {
   x509Certificate: objectIdentifier('1.2.840.113549.1.9.22.1'),
   friendlyName: objectIdentifier('1.2.840.113549.1.9.20'),
   localKeyId: objectIdentifier('1.2.840.113549.1.9.21'),
-  pbes2: objectIdentifier('1.2.840.113549.1.5.13'),
-  pbkdf2: objectIdentifier('1.2.840.113549.1.5.12'),
-  hmacWithSha256: objectIdentifier('1.2.840.113549.2.9'),
-  aes256Cbc: objectIdentifier('2.16.840.1.101.3.4.1.42'),
   pbeWithSha1And3Des: objectIdentifier('1.2.840.113549.1.12.1.3'),
 } as const;
 
@@ -60,7 +57,9 @@ export function encodePkcs12(content: Pkcs12Content): Uint8Array {
     const bag = explicit(0, sequence(ID.x509Certificate, explicit(0, octetString(der))));
     return sequence(ID.certBag, bag, ...(at === 0 ? [attributes] : []));
   });
-  const encrypted = (isLegacy ? encryptWith3Des : encryptWithAes)(key, password);
+  const encrypted = isLegacy
+    ? encryptWith3Des(key, password)
+    : encryptWithPassword(key, password, ITERATIONS);
   const keyBag = sequence(ID.shroudedKeyBag, explicit(0, encrypted), attributes);
   const safe = sequence(data(sequence(...certificateBags)), data(sequence(keyBag)));
   return sequence(integer(3), data(safe), macOf(safe, password, isLegacy ? 'sha1' : 'sha256'));
@@ -68,17 +67,6 @@ export function encodePkcs12(content: Pkcs12Content): Uint8Array {
 
 function data(content: Uint8Array): Uint8Array {
   return sequence(ID.data, explicit(0, octetString(content)));
-}
-
-/** PBES2 (RFC 8018 §6.2). */
-function encryptWithAes(key: Uint8Array, password: string): Uint8Array {
-  const [salt, iv] = [randomBytes(16), randomBytes(16)];
-  const prf = sequence(ID.hmacWithSha256, nullValue());
-  const kdf = sequence(ID.pbkdf2, sequence(octetString(salt), integer(ITERATIONS), prf));
-  const scheme = sequence(ID.pbes2, sequence(kdf, sequence(ID.aes256Cbc, octetString(iv))));
-  const secret = pbkdf2Sync(password, salt, ITERATIONS, 32, 'sha256');
-  const cipher = createCipheriv('aes-256-cbc', secret, iv);
-  return sequence(scheme, octetString(cipher.update(key), cipher.final()));
 }
 
 /** RFC 7292 appendix C. */

@@ -2,9 +2,9 @@
 // PKCS#11 token (server/signer).
 // Invariant: code that answers requests uses `signAsync`, so a slow token never stalls the server.
 
-import { createHmac } from 'node:crypto';
 import type { KeyType } from '../../io/config/setting/config.ts';
 import { bitString, sequence } from '../../io/crypto/der.ts';
+import { hkdfExpand } from '../../io/crypto/hkdf.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { PublicKey } from './public-key.ts';
 import {
@@ -47,9 +47,9 @@ export function verifierOf(type: KeyType, publicKey: PublicKey): Verifier {
   };
 }
 
-/** A 32-byte secret of this key for one purpose (HKDF-Expand, RFC 5869). One label per purpose. */
+/** A 32-byte secret of this key for the purpose that `label` names. */
 export function deriveSecret(key: Pick<Signer, 'seed'>, label: string): Uint8Array {
-  return new Uint8Array(createHmac('sha256', key.seed()).update(`${label}\x01`).digest());
+  return hkdfExpand(key.seed(), label);
 }
 
 /** Wraps the to-be-signed part of a certificate, CRL or CSR with its signature. */
