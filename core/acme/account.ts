@@ -1,5 +1,6 @@
 // Accounts (RFC 8555 §7.3): creation, lookup by key, contacts, terms, deactivation. The id is
-// derived from the first key, so two nodes that register the same key create the same account.
+// derived from the first key, so two nodes that register the same key create the same account
+// (for the exception during an upgrade, see `accountIdsFor`).
 // Invariant: a key belongs to at most one account. A node may have missed a key change, so it syncs
 // with its peers before it binds a key. A partitioned node binds the key anyway.
 

@@ -69,6 +69,16 @@ test('RFC 8659 §4.2: a CA that became the default during a validation was not a
   assert.equal(asked(client)?.[0]?.caaIdentities, ['second.test']);
 });
 
+test('a validation accepts the identities of every CA that takes orders, and signing only one', () => {
+  const retired = { ...DEFAULT, id: 'retired', caaIdentities: ['retired.test'] };
+  const cas = [FIRST, { ...SECOND, issuesWithoutProfile: true }, retired] as const;
+  const client = Client.registered(new Rig({ policy: { cas } }));
+  client.certificate(['www.example.com']);
+  const { request } = client.rig.effects.find((effect) => effect.kind === 'validate')!;
+  assert.equal(request.caaIdentities, ['first.test', 'second.test']);
+  assert.equal(asked(client)?.[0]?.caaIdentities, ['first.test']);
+});
+
 test('a CA that gets a name in CAA records asks for what was validated without', () => {
   const client = scene({ ...FIRST, caaIdentities: [] });
   client.certificate(['www.example.com']);

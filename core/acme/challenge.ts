@@ -36,6 +36,7 @@ import {
 } from './authorization.ts';
 import { mailRequest } from './mail-reply.ts';
 import { chosenDomain, judged, requireSameDomain, wantedRecord } from './persistent-record.ts';
+import { validationIdentities } from './profile.ts';
 import type { Call } from './request.ts';
 
 type Validated = InputOf<'validated'>;
@@ -128,7 +129,7 @@ function hasTime(
   return isSoon && pausesMs(failures) < validationRetryMs;
 }
 
-/** The CA that CAA was checked for: the default CA, unless that changed during validation. */
+/** The default CA, if CAA was checked for exactly its identities. */
 function askedCa(policy: Policy, { caaIdentities }: ValidationRequest): string | undefined {
   const ca = issuingCa(policy);
   const isAsked = caaIdentities.length > 0 && String(caaIdentities) === String(ca.caaIdentities);
@@ -214,7 +215,7 @@ function validationRequest(
     token,
     keyAuthorization: `${token}.${accountKey(account).thumbprint}`,
     accountUrl: accountUrl(policy, account.id),
-    caaIdentities: issuingCa(policy).caaIdentities,
+    caaIdentities: validationIdentities(policy),
     sinceMonoMs: now.monoMs,
     afterMs: 0,
     ...((type === 'dns-account-01' || isPersistent) && { formerAccountUrls }),

@@ -22,7 +22,7 @@ import { refusalOfDevice } from './attestation.ts';
 import { COMPROMISED } from './compromise.ts';
 import { isGranting } from './grant.ts';
 import { refusalOfAddress } from './mail-reply.ts';
-import { caForProfile, profileDenial } from './profile.ts';
+import { caForProfile, mayIssueDefault, profileDenial } from './profile.ts';
 import { imposedProfile, ruleAgainst } from './rules.ts';
 
 export interface Denial {
@@ -129,6 +129,10 @@ function orderDenial(application: OrderApplication, nowMs: number): Denial | und
   const imposed = imposedProfile(policy, account.record, account.eabKey);
   if (imposed !== undefined && imposed !== profile) {
     const detail = `this account must use the profile "${imposed}"; create a new order`;
+    return { problem: 'invalidProfile', detail };
+  }
+  if (profile === undefined && !mayIssueDefault(policy, ca)) {
+    const detail = `the CA "${ca.id}" now issues only through profiles; create a new order`;
     return { problem: 'invalidProfile', detail };
   }
   const unfit =

@@ -6,7 +6,7 @@
 import type { Transaction } from '../contract/akamu.ts';
 import { type IdentifierReading, unsupported } from '../contract/identifier.ts';
 import { domainOf, isSameAddress } from '../contract/mail-address.ts';
-import { issuingCa, type Policy } from '../contract/policy.ts';
+import type { Policy } from '../contract/policy.ts';
 import type { ValidationRequest } from '../contract/validation.ts';
 import { first, last } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
@@ -23,6 +23,7 @@ import { claimed } from '../runtime/leases.ts';
 import { done, peersUnreachable } from '../runtime/result.ts';
 import { errorObject, type ProblemType } from '../web/problem.ts';
 import { accountUrl } from './account-url.ts';
+import { validationIdentities } from './profile.ts';
 import type { Call } from './request.ts';
 
 const TYPE = 'email-reply-00';
@@ -74,7 +75,7 @@ export function mailRequest(
     mailToken: mailToken(authorization),
     keyAuthorization: keyAuthorization(authorization, account),
     accountUrl: accountUrl(policy, account.id),
-    caaIdentities: issuingCa(policy).caaIdentities,
+    caaIdentities: validationIdentities(policy),
     sinceMonoMs: now.monoMs,
     afterMs: 0,
   };

@@ -337,4 +337,14 @@ test('a CA that needs no profile issues the default certificate with its current
   refused(client.post(path(newOrder), { identifiers }), 'invalidProfile', /must use the profile/);
 });
 
+test('an open order without a profile cannot be finalized once its CA requires one', () => {
+  const [ca] = POLICY.cas;
+  const lab = { ...ca, id: 'lab' };
+  const client = offering({}, { cas: [ca, { ...lab, issuesWithoutProfile: true }] });
+  const order = client.post('/acme/lab/new-order', { identifiers }).body;
+  client.prove(order);
+  reload(client.rig, { cas: [ca, lab] });
+  refused(client.finalize(order), 'invalidProfile', /"lab" now issues only through profiles/);
+});
+
 test.run();

@@ -37,6 +37,24 @@ export function defaultIssuerIn(policy: Policy, { ca: id, profile }: Scope): CaP
   return ca === issuingCa(policy) || ca?.issuesWithoutProfile ? ca : undefined;
 }
 
+/** Whether this key of a CA may sign a certificate that has no profile. */
+export function mayIssueDefault(policy: Policy, { id }: CaPolicy): boolean {
+  return defaultIssuerIn(policy, { ca: configuredId(policy, id) }) !== undefined;
+}
+
+/**
+ * The CAA identities that a validation accepts. An authorization can be used with any CA that takes
+ * orders, so if their identities differ, CAA is checked again for the right one before signing.
+ */
+export function validationIdentities(policy: Policy): readonly string[] {
+  const { caaIdentities } = issuingCa(policy);
+  if (caaIdentities.length === 0) return caaIdentities;
+  const others = policy.cas
+    .filter(({ id }) => hasDirectory(policy, { ca: configuredId(policy, id) }))
+    .flatMap((ca) => ca.caaIdentities.filter((name) => !caaIdentities.includes(name)));
+  return [...caaIdentities, ...new Set(others)];
+}
+
 export function hasDirectory(policy: Policy, scope: Scope): boolean {
   return defaultIssuerIn(policy, scope) !== undefined || profilesIn(policy, scope).length > 0;
 }

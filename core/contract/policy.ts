@@ -92,7 +92,7 @@ export interface Policy {
   readonly fingerprints?: Fingerprints;
 }
 
-/** The CA that issues if no profile selects another. */
+/** The CA that issues if no profile or directory selects another. */
 export function issuingCa(policy: Policy): CaPolicy {
   return policy.cas[0];
 }

@@ -106,7 +106,8 @@ async function refuseReplaced(command: CaCommand, key: CaKey, file: string): Pro
   throw new OperatorError(
     `CA ${ca.id} has replaced the key in ${file}, and the new key would keep signing from the ` +
       'database, outside the token. Nothing was copied. Set key_file back to that file, add a ' +
-      'second [[ca]] with a new key in the token, and make it the default',
+      'second [[ca]] with a new key in the token, make it the default, and retire this one ' +
+      'with require_profile = true',
   );
 }
 

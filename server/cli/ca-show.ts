@@ -4,7 +4,12 @@
 import { counted, DAY_MS } from '../../core/lib/time.ts';
 import { dayOf } from '../../io/printable.ts';
 import type { CaList } from '../admin/authorities.ts';
-import type { CaDetails, ChainCertificate, Endpoint } from '../records/authorities.ts';
+import {
+  type CaDetails,
+  type ChainCertificate,
+  type Endpoint,
+  isRetired,
+} from '../records/authorities.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
 import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { exposedKeysText } from './exposed-keys.ts';
@@ -30,7 +35,7 @@ function caText(ca: CaDetails, nowMs: number): string {
     ['CA', `${ca.id}${ca.isDefault && ca.id !== 'default' ? ' (default)' : ''}`],
     ['name', ca.name],
     ['state', ca.isRevoked ? 'revoked; run: akamu ca renew --new-key' : null],
-    ['directory', ca.directoryUrl],
+    ['directory', isRetired(ca) ? 'none; the CA requires a profile and has none' : ca.directoryUrl],
     ['profiles', ca.profiles.join(', ')],
     ['CRL', endpointText(ca.crl)],
     ['OCSP', endpointText(ca.ocsp)],

@@ -3,7 +3,12 @@
 
 import { DAY_MS } from '../../core/lib/time.ts';
 import type { CaList } from '../admin/authorities.ts';
-import type { CaDetails, ChainCertificate, Endpoint } from '../records/authorities.ts';
+import {
+  type CaDetails,
+  type ChainCertificate,
+  type Endpoint,
+  isRetired,
+} from '../records/authorities.ts';
 import { type Html, html } from '../welcome/html.ts';
 import { certificateButtons, copyable, pemLink } from './controls.ts';
 import { badge, counted, dateTime, day, mono, relative } from './format.ts';
@@ -62,23 +67,24 @@ ${pemLink('Download chain', `${id}-chain.pem`, pem)}`;
   });
   return html`${heading(ca.name, { parent: ['/cas', 'Certificate authorities'], actions })}
 ${factsOf([
-  ['ACME directory URL', copyable(ca.directoryUrl, 'directory URL')],
+  ['ACME directory URL', isRetired(ca) ? '' : copyable(ca.directoryUrl, 'directory URL')],
   ['CRL', endpointOf(ca.crl, 'CRL URL')],
   ['OCSP', endpointOf(ca.ocsp, 'OCSP URL')],
   ['Root certificate', ca.rootUrl && copyable(ca.rootUrl, 'root certificate URL')],
   ['Root CRL', ca.rootCrlUrl && copyable(ca.rootCrlUrl, 'root CRL URL')],
   ['ID', mono(id)],
-  [
-    'Used for',
-    ca.isDefault
-      ? 'All orders, unless their profile selects another CA'
-      : 'Orders whose profile selects this CA',
-  ],
+  ['Used for', usageOf(ca)],
   ['Profiles', ca.profiles.join(', ')],
   ['Default lifetime', counted(ca.validityDays, 'day')],
   ['Version', `Akamu ${ca.version}`],
 ])}
 ${links}${others}`;
+}
+
+function usageOf(ca: CaDetails): string {
+  if (ca.isDefault) return 'All orders, unless their profile or directory selects another CA';
+  if (isRetired(ca)) return 'Only its CRL and OCSP: it requires a profile and has none';
+  return ca.requiresProfile ? 'Orders with one of its profiles' : 'All orders in its directory';
 }
 
 function certificateSection(

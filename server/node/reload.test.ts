@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Config, readConfig } from '../../io/config/index.ts';
+import { type Config, issuesWithoutProfile, readConfig } from '../../io/config/index.ts';
 import { LIVE_ADMIN, LIVE_SERVER, reloadChanges } from './reload.ts';
 
 function config(text: string): Config {
@@ -69,6 +69,20 @@ validity_days = ${days}
   const { next, changed, needRestart } = reloadChanges(config(profile(5)), config(profile(6)));
   assert.is(next.profiles.providers.get('local')?.profiles.get('web')?.validityDays, 6);
   assert.equal([changed, needRestart], [['profiles.providers'], []]);
+});
+
+test('a CA with profiles does not open up when the file drops it or makes it the default', () => {
+  const main = '[[ca]]\nis_default = true\n';
+  const lab = '[[ca]]\nid = "lab"\nkey_file = "lab/k"\ncert_file = "lab/c"\n';
+  const running = config(`${main}${lab}[profiles.providers.p]\ntype = "builtin"
+[profiles.providers.p.profiles.one]\ndescription = "One"\nca = "lab"\n`);
+  const isOpenAfter = (text: string): boolean => {
+    const { next } = reloadChanges(running, config(text));
+    return issuesWithoutProfile(next, next.ca[1]!);
+  };
+  assert.not(isOpenAfter(main));
+  assert.not(isOpenAfter(`[[ca]]\n${lab}is_default = true\n`));
+  assert.ok(isOpenAfter(`${main}${lab}require_profile = false\n`));
 });
 
 test('an unchanged file changes nothing', () => {

@@ -1,7 +1,12 @@
 // Splits configuration changes into those that a reload (SIGHUP) applies and those that need a
 // restart. Invariant: every changed key is one or the other; none is silently dropped.
 
-import type { Config, GossipConfig } from '../../io/config/index.ts';
+import {
+  type CaConfig,
+  type Config,
+  type GossipConfig,
+  issuesWithoutProfile,
+} from '../../io/config/index.ts';
 import { sharesAdminPort } from '../../io/config/peer-address.ts';
 
 /**
@@ -59,15 +64,23 @@ export function reloadChanges(
   // The first peer on another host needs the admin port reopened, and this node a new URL.
   const needsPort = sharesAdminPort({ admin, gossip: withNewPeers }) && !sharesAdminPort(started);
   const gossip = needsPort ? current.gossip : withNewPeers;
-  const ca = current.ca.map((own) => {
-    const { caaIdentities, requireProfile } = loaded.ca.find(({ id }) => id === own.id) ?? own;
-    return { ...own, caaIdentities, requireProfile };
-  });
+  const ca = current.ca.map((own) => reloadedCa(current, own, loaded));
   const attestation = { ...current.attestation, devices: loaded.attestation.devices };
   const { profiles, policy, emailChallenge, notices } = loaded;
   const whole = { profiles, policy, emailChallenge, notices };
   const next = { ...current, log, server, admin, gossip, ca, attestation, ...whole };
   return { next, changed: differences(current, next), needRestart: differences(next, loaded) };
+}
+
+function reloadedCa(current: Config, own: CaConfig, loaded: Config): CaConfig {
+  const next = loaded.ca.find(({ id }) => id === own.id);
+  const { caaIdentities } = next ?? own;
+  if (next?.isDefault === own.isDefault) {
+    return { ...own, caaIdentities, requireProfile: next.requireProfile };
+  }
+  // It keeps its role until a restart, and must not open up because its profiles are gone.
+  const requireProfile = issuesWithoutProfile(current, own) ? own.requireProfile : true;
+  return { ...own, caaIdentities, requireProfile };
 }
 
 /** The peer list can be reloaded, but adding or removing [gossip] needs a restart. */

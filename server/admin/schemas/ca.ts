@@ -49,7 +49,8 @@ const OTHER_KEY = object<OtherKey>(
 export const CA: Schema = object<CaDetails>('Ca', 'A certificate authority.', {
   id: CA_ID,
   name: text('Common name of the signing certificate, or the ID if it has none.'),
-  isDefault: flag('True for the CA that issues unless a profile selects another.'),
+  isDefault: flag('True for the CA that issues unless a profile or directory selects another.'),
+  requiresProfile: flag('True if the CA issues only through its profiles, if it has any.'),
   version: text('Akamu version of the node that answered.'),
   directoryUrl: text('ACME directory URL.'),
   profiles: texts('Profiles that select this CA.'),
