@@ -256,26 +256,18 @@ test('RFC 8555 §7.1.2.1: a page after the end is empty', () => {
   assert.equal(accepted(client.post(target, undefined)).body['orders'], []);
 });
 
-/** A client with one of the keys, 1 in 64, whose hash begins with a dash. */
 function withDashedHash(rig: Rig) {
-  for (let tries = 0; tries < 5_000; tries++) {
-    const client = new Client(rig);
-    const key = PRIMITIVES.readKey(client.jwk);
-    assert.ok(key.ok);
-    const { thumbprint } = key.value;
-    const legacyId = accountIdsFor(PRIMITIVES, thumbprint)[0]!;
-    if (legacyId.startsWith('-')) return { client, thumbprint, legacyId };
-  }
-  throw new Error('no such key was found');
+  const client = new Client(rig, true);
+  return { client, legacyId: accountIdsFor(PRIMITIVES, client.thumbprint)[0]! };
 }
 
 test('a new account ID never begins with a dash, and older nodes can find it by its key', () => {
   const rig = new Rig();
-  const { client, thumbprint, legacyId } = withDashedHash(rig);
+  const { client, legacyId } = withDashedHash(rig);
   accepted(client.register(), 201);
   const id = `0${legacyId.slice(1)}`;
   assert.is(client.kid, `${BASE_URL}/acme/account/${id}`);
-  assert.is(valueOf(rig.database.get(`key/${thumbprint}`)!.fields['account']), id);
+  assert.is(valueOf(rig.record('key', client.thumbprint).fields['account']), id);
   assert.is(accepted(client.register()).header('location'), client.kid);
 });
 

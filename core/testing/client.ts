@@ -3,11 +3,12 @@
 
 import { createHmac, type KeyObject, sign } from 'node:crypto';
 import { newKeyPair } from '../../io/crypto/key-pair.ts';
+import { accountIdsFor } from '../acme/account.ts';
 import type { WebResponse } from '../contract/effect.ts';
 import type { ChallengeType } from '../contract/validation.ts';
 import { toBase64Url, toUtf8 } from '../lib/bytes.ts';
 import { MAC_ALGORITHMS, type MacAlgorithm } from '../web/jws-algorithm.ts';
-import { BASE_URL, encodeCsr, Rig } from './rig.ts';
+import { BASE_URL, encodeCsr, PRIMITIVES, Rig } from './rig.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: a test says what it expects of every member it reads.
 export type JsonBody = { [member: string]: any };
@@ -31,17 +32,36 @@ export interface Bend {
   readonly body?: string;
 }
 
+/**
+ * One key in 64 has a hash that begins with a dash, and registering it writes one more record. Tests
+ * count records, so they get such a key only if they ask for one.
+ */
+function accountKey(isDashed: boolean) {
+  for (let tries = 0; tries < 5_000; tries++) {
+    const { privateKey, publicKey } = newKeyPair('ec', { namedCurve: 'P-256' });
+    const jwk = publicKey.export({ format: 'jwk' }) as JsonBody;
+    const key = PRIMITIVES.readKey(jwk);
+    if (!key.ok) throw new Error(key.reason);
+    const { thumbprint } = key.value;
+    const [id] = accountIdsFor(PRIMITIVES, thumbprint);
+    if (id!.startsWith('-') === isDashed) return { privateKey, jwk, thumbprint };
+  }
+  throw new Error('no suitable account key was found');
+}
+
 export class Client {
   rig: Rig;
   readonly privateKey: KeyObject;
   readonly jwk: JsonBody;
+  readonly thumbprint: string;
   kid = '';
 
-  constructor(rig: Rig) {
+  constructor(rig: Rig, isDashed = false) {
     this.rig = rig;
-    const pair = newKeyPair('ec', { namedCurve: 'P-256' });
-    this.privateKey = pair.privateKey;
-    this.jwk = pair.publicKey.export({ format: 'jwk' }) as JsonBody;
+    const key = accountKey(isDashed);
+    this.privateKey = key.privateKey;
+    this.jwk = key.jwk;
+    this.thumbprint = key.thumbprint;
   }
 
   /** A client with an account. */

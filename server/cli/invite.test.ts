@@ -35,6 +35,7 @@ key_file = "${first}/pki/issuing.key"
 cert_file = "${first}/pki/issuing.crt"
 [[ca]]
 id = "lab"
+require_profile = false
 key_file = "lab/key.pem"
 cert_file = "lab/cert.pem"
 [server]

@@ -17,6 +17,7 @@ import { withHeldTimeouts } from '../../io/testing/timeouts.ts';
 import { createServer, send } from '../http/http.ts';
 import { until } from '../testing/member.ts';
 import { Endpoints, type PeerSide } from './endpoints.ts';
+import { Handover } from './handover.ts';
 import { PeerClient } from './https-client.ts';
 import { Intake } from './intake.ts';
 import { GOSSIP_PATHS } from './paths.ts';
@@ -29,6 +30,7 @@ interface Core {
   abandoned: number;
   answer: (answered: Answered) => void;
   fault: string | undefined;
+  readonly handover: Handover;
 }
 
 async function withNode(
@@ -48,8 +50,15 @@ async function withNode(
   caller.members([called.descriptor], []);
   called.members([caller.descriptor], []);
   caller.heardBoot(called.node, called.boot);
-  const core: Core = { requests: [], abandoned: 0, answer: (say) => say(ANSWER), fault: undefined };
+  const core: Core = {
+    requests: [],
+    abandoned: 0,
+    answer: (say) => say(ANSWER),
+    fault: undefined,
+    handover: new Handover(),
+  };
   const driver = {
+    command: async () => undefined,
     request: (web: WebRequest, answered: Answered, via?: Via) => {
       core.requests.push([web, via]);
       core.answer(answered);
@@ -61,7 +70,7 @@ async function withNode(
       return core.fault;
     },
   };
-  const side = { channel: called, driver, calls } as unknown as PeerSide;
+  const side = { channel: called, driver, calls, handover: core.handover } as unknown as PeerSide;
   const log = createLog({
     level: 'error',
     format: 'text',
@@ -127,6 +136,22 @@ test('a request can go back, and of one that a stopping node had nobody can tell
     }
     core.answer = (say) => say(undefined);
     assert.is(await relay(), 'lost');
+  });
+});
+
+test('a stopping node takes no new forwarded request, and waits for the one in flight', async () => {
+  await withNode(async (core, relay) => {
+    const arrived = new Promise<Answered>((resolve) => {
+      core.answer = resolve;
+    });
+    const inFlight = relay();
+    const answer = await arrived;
+    let isOver = false;
+    const handover = core.handover.begin().then(() => (isOver = true));
+    assert.equal([await relay(), isOver], ['not taken', false]);
+    answer(ANSWER);
+    await Promise.all([handover, inFlight]);
+    assert.is(core.requests.length, 1);
   });
 });
 
