@@ -17,7 +17,7 @@ data:
     [[ca]]
     key_file = "/ca/key.pem"
     cert_file = "/ca/cert.pem"
-    crl_url = "http://ca.example.com/ca/crl"
+    crl_url = "http://ca.example.com/ca/default/crl"
     [admin]
     listen_addr = "0.0.0.0:8081"
     # List every pod. Each one advertises its own entry, because other pods cannot resolve its bare hostname.

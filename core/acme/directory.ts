@@ -2,7 +2,6 @@
 // directory of its own, which differs from the main one only in where orders are placed.
 // Invariant: nothing here touches a record.
 
-import { caById } from '../contract/policy.ts';
 import { directoryPrefix, type Scope } from '../contract/profile.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { problem } from '../web/problem.ts';
@@ -22,10 +21,7 @@ export function scopedBy(member: keyof Scope, run: (call: Call) => Outcome) {
     const fix = policy.profiles?.has(name)
       ? `the directory of that profile is /acme/profile/${name}/directory`
       : 'check the directory URL';
-    const detail =
-      member === 'ca' && caById(policy, name) !== undefined
-        ? `the CA "${name}" issues only through profiles and offers none; use /acme/directory, or ask its operator`
-        : `there is no ${member === 'ca' ? 'CA' : member} "${name}"; ${fix}`;
+    const detail = `there is no ${member === 'ca' ? 'CA' : member} "${name}"; ${fix}`;
     throw problem('malformed', detail, { status: 404, asks: 'nobody' });
   };
 }
@@ -34,7 +30,8 @@ export function scopedBy(member: keyof Scope, run: (call: Call) => Outcome) {
 export function directory({ policy, scope = {} }: Call): Outcome {
   const { baseUrl, termsOfServiceUrl, websiteUrl } = policy;
   const offered = profilesIn(policy, scope);
-  const { caaIdentities } = defaultIssuerIn(policy, scope) ?? caOfChoice(policy, offered[0]!);
+  const issuer = defaultIssuerIn(policy, scope) ?? (offered[0] && caOfChoice(policy, offered[0]));
+  const caaIdentities = issuer?.caaIdentities ?? [];
   const profiles = Object.fromEntries(
     offered.map(({ name, profile }) => [name, profile.description]),
   );

@@ -138,7 +138,7 @@ test('an operator who is limited to some CAs can use no other, not even through 
   const rig = new Rig({
     policy: { cas: [CA, { ...CA, id: 'lab' }, { ...CA, id: 'idle' }], profiles },
   });
-  denied(issue(rig, { ca: 'idle' }), /requires a profile and has none/);
+  denied(issue(rig, { ca: 'idle' }), /"idle" is retired/);
   assert.is(issue(rig, { ca: 'lab' }).body['profile'], 'bench');
   assert.is(issue(rig, { cas: ['lab'] }).body['ca'], 'lab');
   denied(issue(rig, { cas: ['lab'], ca: 'default' }), /"default" does not exist/);

@@ -178,10 +178,7 @@ function issuerOf(tx: Transaction, { profile, ca: given, cas }: ManualCommand) {
   const id = given ?? (needsOwn ? cas![0]! : undefined);
   const scope = id === undefined ? undefined : { ca: id };
   if (scope && !(hasDirectory(policy, scope) && isWithin(cas, scope.ca))) {
-    throw problem(
-      'malformed',
-      `the CA "${id}" does not exist, or requires a profile and has none; check its ID, or define a profile for it`,
-    );
+    throw problem('malformed', `the CA "${id}" does not exist; check its ID with akamu ca show`);
   }
   const call = { tx, policy, ...(scope && { scope }) };
   const { ca, choice } = chosenIssuer(call, MANUAL_ACCOUNT, profile);

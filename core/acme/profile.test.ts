@@ -314,7 +314,9 @@ test("a CA's directory gives the first of its profiles that the account may use"
   assert.is(client.post(path(newOrder), { identifiers }).body['profile'], 'lab');
   const standard = accepted(client.post('/acme/default/new-order', { identifiers }), 201);
   assert.is(standard.body['profile'], undefined);
-  refused(client.get('/acme/retired/directory'), 'malformed', /issues only through profiles/, 404);
+  const retired = accepted(client.get('/acme/retired/directory'), 200).body;
+  assert.is(retired['revokeCert'], client.get('/acme/directory').body['revokeCert']);
+  refused(client.post(path(retired['newOrder']), { identifiers }), 'malformed', /is retired/, 403);
   refused(client.post('/acme/none/new-order', { identifiers }), 'malformed', /no CA "none"/, 404);
   reload(client.rig, { profiles: new Map([['closed', closed]]) });
   refused(client.post(path(newOrder), { identifiers }), 'invalidProfile', /not allowed to use/);

@@ -4,6 +4,7 @@
 
 import { type Identifier, identifierKey } from '../contract/identifier.ts';
 import { type CertificateTerms, MAIL_PURPOSE } from '../contract/issuance.ts';
+import { LOG_CA } from '../contract/log.ts';
 import { type CaPolicy, caById, issuingCa, type Policy } from '../contract/policy.ts';
 import type { Profile, Scope } from '../contract/profile.ts';
 import { compareText } from '../crdt/canonical.ts';
@@ -50,18 +51,26 @@ export function validationIdentities(policy: Policy): readonly string[] {
   const { caaIdentities } = issuingCa(policy);
   if (caaIdentities.length === 0) return caaIdentities;
   const others = policy.cas
-    .filter(({ id }) => hasDirectory(policy, { ca: configuredId(policy, id) }))
+    .filter(({ id }) => takesOrders(policy, { ca: configuredId(policy, id) }))
     .flatMap((ca) => ca.caaIdentities.filter((name) => !caaIdentities.includes(name)));
   return [...caaIdentities, ...new Set(others)];
 }
 
+/** A retired CA keeps its directory, which clients need in order to revoke. */
 export function hasDirectory(policy: Policy, scope: Scope): boolean {
+  const ca = scope.ca === undefined ? undefined : caById(policy, scope.ca);
+  const isConfigured = ca !== undefined && ca.id !== LOG_CA && ca.successorOf === undefined;
+  return isConfigured || takesOrders(policy, scope);
+}
+
+function takesOrders(policy: Policy, scope: Scope): boolean {
   return defaultIssuerIn(policy, scope) !== undefined || profilesIn(policy, scope).length > 0;
 }
 
 /**
  * The CA and profile of a new order: the imposed one, the requested one (§4) or the directory's.
- * Throws if they contradict each other, or if the profile is unknown or the account may not use it.
+ * Throws if they contradict each other, if the profile is unknown or the account may not use it, or
+ * if the CA is retired.
  */
 export function chosenIssuer(
   call: Pick<Call, 'tx' | 'policy' | 'scope'>,
@@ -69,6 +78,10 @@ export function chosenIssuer(
   requested: string | undefined,
 ): { readonly ca: CaPolicy; readonly choice: Choice | undefined } {
   const { tx, policy, scope = {} } = call;
+  if (!takesOrders(policy, scope)) {
+    const detail = `the CA "${scope.ca}" is retired and no longer issues certificates; use another CA`;
+    throw problem('malformed', detail, { status: 403 });
+  }
   const imposed = imposedProfile(policy, account, eabRecordOf(tx, account));
   const name = imposed ?? requested;
   const ca = name === undefined ? defaultIssuerIn(policy, scope) : undefined;

@@ -123,7 +123,7 @@ test('several CAs may share one root, and nothing else', () => {
   const second = '[[ca]]\nid = "b"\nkey_file = "d/b.key"\ncert_file = "d/b.pem"\n';
   assert.equal(complaints(first + second), []);
   const shared = complaints(first + second.replace('d/b.key', 'd/a.key'));
-  assert.match(shared[0] ?? '', /^7:12 "d\/a.key" is used as both/);
+  assert.match(shared[0] ?? '', /^7:12 "d\/a.key" is used as both .* CA "default" and .* CA "b"/);
 });
 
 test('a key and its certificate may stand in one file', () => {

@@ -200,7 +200,7 @@ function files({ ca, tls, mtc, admin }: Config): readonly Violation[] {
     const first = seen.get(file);
     if (first === undefined) seen.set(file, path);
     else if (!bothRoots(first, path) && !bothOfOne(first, path)) {
-      const message = `${quote(file)} is used as both ${settingText(first)} and ${settingText(path)}`;
+      const message = `${quote(file)} is used as both ${settingText(first, ca)} and ${settingText(path, ca)}`;
       found.push({ paths: [path, first], message, fix: 'use a separate file for each' });
     }
   }
@@ -386,7 +386,9 @@ function violation(paths: readonly Path[], message: string, fix: string): readon
 }
 
 /** Several sections have a key_file. */
-function settingText(path: Path): string {
+function settingText(path: Path, cas: Config['ca']): string {
   const names = path.filter((part) => typeof part === 'string');
+  const ca = path[0] === 'ca' && cas.length > 1 ? cas[Number(path[1])] : undefined;
+  if (ca !== undefined) return `${names.at(-1)} of the CA ${quote(ca.id)}`;
   return `${names.at(-1)} in [${names.slice(0, -1).join('.')}]`;
 }

@@ -51,7 +51,7 @@ ${isTrial ? '' : plainListener(listener)}
 # The CA is created on the first start. Its name cannot be changed afterwards.
 common_name = ${toml(caName)}
 organization = ${toml(organization)}
-${constraintLines(answers)}${passwordLines(answers)}${isTrial ? '' : `crl_url = ${toml(`http://${name}${plainPort}/ca/crl`)}\n`}
+${constraintLines(answers)}${passwordLines(answers)}${isTrial ? '' : `crl_url = ${toml(`http://${name}${plainPort}/ca/default/crl`)}\n`}
 # Certificate lifetime. ACME clients renew automatically.
 #validity_days = 90
 

@@ -45,12 +45,12 @@ const DOUBTFUL: readonly (readonly [text: string, warning: RegExp])[] = [
   ],
   [
     `${HOST}[ca]\ncrl_url = "https://ca.test:8443/crl"\n`,
-    /^4:11 this CA's CRL is not served at "\/crl" → set .*:8443\/ca\/crl"/,
+    /^4:11 this CA's CRL is not served at "\/crl" → set .*:8443\/ca\/default\/crl"/,
   ],
   [
     `${HOST}[[ca]]\nis_default = true\n[[ca]]\nid = "b"\nkey_file = "b.key"\ncert_file = "b.pem"\n` +
       'crl_url = "https://ca.test:8443/ca/crl"\nrequire_profile = false\n',
-    /^9:11 this CA's CRL is not served at .*\/ca\/b\/crl"/,
+    /^9:11 this CA's CRL is not served at .*\/ca\/b\/crl"; .* keep this CA as the default/,
   ],
   [
     '[[ca]]\nis_default = true\n[[ca]]\nid = "b"\nkey_file = "b.key"\ncert_file = "b.pem"\n',

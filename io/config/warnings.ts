@@ -85,12 +85,16 @@ function crlComplaint(
   { id, isDefault }: CaConfig,
   url: URL,
 ): Pick<Violation, 'message' | 'fix'> | undefined {
-  const known = [...(isDefault ? [caUrl('', 'crl', id)] : []), caUrl('', 'crl-of', id)];
-  if (!known.some((path) => url.pathname.endsWith(path))) {
-    const message = `this CA's CRL is not served at ${quote(url.pathname)}`;
-    return { message, fix: `set crl_url = "${url.origin}${known[0]}"` };
+  const own = caUrl('', 'crl-of', id);
+  const followsDefault = url.pathname.endsWith(caUrl('', 'crl', id));
+  if (url.pathname.endsWith(own) || (followsDefault && isDefault)) {
+    return portComplaint(config, 'crl_url', url);
   }
-  return portComplaint(config, 'crl_url', url);
+  const message = `this CA's CRL is not served at ${quote(url.pathname)}`;
+  const fix = `set crl_url = "${url.origin}${own}"`;
+  if (!followsDefault) return { message, fix };
+  const issued = 'if unexpired certificates have the old URL, keep this CA as the default';
+  return { message: `${message}, which follows the default CA`, fix: `${fix}; ${issued}` };
 }
 
 /** Warns if a URL names this host but a port that this node does not serve. */

@@ -30,12 +30,17 @@ export function showCa(values: OptionValues, context: Context): Promise<ExitCode
   });
 }
 
+function stateText(ca: CaDetails): string | null {
+  if (isRetired(ca)) return `retired${ca.isRevoked ? ' and revoked' : ''}; issues no certificates`;
+  return ca.isRevoked ? 'revoked; run: akamu ca renew --new-key' : null;
+}
+
 function caText(ca: CaDetails, nowMs: number): string {
   const head = facts([
     ['CA', `${ca.id}${ca.isDefault && ca.id !== 'default' ? ' (default)' : ''}`],
     ['name', ca.name],
-    ['state', ca.isRevoked ? 'revoked; run: akamu ca renew --new-key' : null],
-    ['directory', isRetired(ca) ? 'none; the CA requires a profile and has none' : ca.directoryUrl],
+    ['state', stateText(ca)],
+    ['directory', ca.directoryUrl],
     ['profiles', ca.profiles.join(', ')],
     ['CRL', endpointText(ca.crl)],
     ['OCSP', endpointText(ca.ocsp)],

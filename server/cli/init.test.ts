@@ -129,7 +129,7 @@ test("a cluster needs the load balancer's name, and its first node starts withou
   const { baseUrl, ca, gossip } = written();
   assert.equal(
     [baseUrl, ca[0]!.crlUrl, gossip?.listenAddr, gossip?.discovery],
-    ['https://ca.corp.test', 'http://ca.corp.test/ca/crl', '10.1.2.3:8082', true],
+    ['https://ca.corp.test', 'http://ca.corp.test/ca/default/crl', '10.1.2.3:8082', true],
   );
   const loaded = loadConfig('akamu.toml');
   assert.equal(loaded.ok && warningsOf(loaded), []);

@@ -29,11 +29,11 @@ export async function reloadServer(values: OptionValues, context: Context): Prom
   // An empty file has lost the server's address, so we might call a different server.
   const emptied = own.text.trim() === '' ? withoutSettings(own) : undefined;
   if (emptied !== undefined) return refuse([emptied], values, context);
-  if (!values.has('json')) context.tell(renderErrors(warningsOf(own), 'warning'));
   let isRefused = false;
   const code = await withConfig('akamu reload', values, context, async (config) => {
     try {
       const answer = await askAdmin(config, 'POST', '/admin/reload');
+      if (!values.has('json')) context.tell(renderErrors(warningsOf(own), 'warning'));
       show(values, context, read<Success>(answer, 'needRestart'), pageOf);
     } catch (error) {
       const mistakes = error instanceof AdminFailure ? mistakesIn(error.answer) : undefined;

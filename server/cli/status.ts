@@ -8,7 +8,7 @@ import {
   healthOf,
   UNCONFIRMED_FIX,
 } from '../console/cluster-health.ts';
-import type { CaDetails } from '../records/authorities.ts';
+import { type CaDetails, isRetired } from '../records/authorities.ts';
 import type { Statistics } from '../records/statistics.ts';
 import { AdminFailure, type AskedServer, askAdmin, callAdmin } from './admin-client.ts';
 import { expiryText } from './ca-show.ts';
@@ -25,9 +25,14 @@ export interface ServerStatus {
   /** Both are null if the server shows no CA to the caller. */
   readonly version: string | null;
   readonly directoryUrl: string | null;
-  readonly cas: readonly Pick<CaDetails, 'id' | 'name' | 'isDefault' | 'expiresMs' | 'isRevoked'>[];
+  readonly cas: readonly CaStatus[];
   readonly certificates: CertificateCounts | null;
   readonly cluster: ClusterHealth | null;
+}
+
+interface CaStatus
+  extends Pick<CaDetails, 'id' | 'name' | 'isDefault' | 'expiresMs' | 'isRevoked'> {
+  readonly isRetired: boolean;
 }
 
 interface CertificateCounts {
@@ -82,8 +87,12 @@ async function fetchStatus(server: AskedServer): Promise<ServerStatus> {
   const items = list === null ? [] : read<CaList>(list, 'items').items;
   const certificates = await fetchCounts(server).catch(withheld);
   const cluster = await fetchCluster(server).catch(withheld);
-  const cannotIssue = items.some(
-    ({ expiresMs, isRevoked }) => isRevoked || expiresMs <= Date.now(),
+  const cas = items.map((ca) => {
+    const { id, name, isDefault, expiresMs, isRevoked } = ca;
+    return { id, name, isDefault, expiresMs, isRevoked, isRetired: isRetired(ca) };
+  });
+  const cannotIssue = cas.some(
+    (ca) => !ca.isRetired && (ca.isRevoked || ca.expiresMs <= Date.now()),
   );
   return {
     healthy: ready && !cannotIssue && cluster?.healthy !== false,
@@ -91,9 +100,7 @@ async function fetchStatus(server: AskedServer): Promise<ServerStatus> {
     reason: ready ? null : reason.replaceAll('\n', '; '),
     version: items[0]?.version ?? null,
     directoryUrl: items[0]?.directoryUrl ?? null,
-    cas: items.map(({ id, name, isDefault, expiresMs, isRevoked }) => {
-      return { id, name, isDefault, expiresMs, isRevoked };
-    }),
+    cas,
     certificates,
     cluster,
   };
@@ -135,10 +142,7 @@ export function statusText(status: ServerStatus, nowMs: number): string {
     ['node', ready ? 'ready' : `not ready: ${reason}`],
     ['version', version && `akamu ${version}`],
     ['directory', directoryUrl],
-    ...cas.map(({ id, expiresMs, isRevoked }) => {
-      if (isRevoked) return ['CA', `${id}, revoked; run: akamu ca renew --new-key`] as const;
-      return ['CA', `${id}, valid until ${expiryText(expiresMs, nowMs)}`] as const;
-    }),
+    ...cas.map((ca) => ['CA', caText(ca, nowMs)] as const),
     ['certificates', counts && `${counts.valid} valid`],
     ['expiring', counts && `${counts.expiring} within 7 days and not renewed`],
     ['today (UTC)', counts && `${counts.issuedToday} issued, ${counts.failedToday} failed`],
@@ -149,6 +153,13 @@ export function statusText(status: ServerStatus, nowMs: number): string {
     }),
     ['fix', cluster?.unconfirmed.length ? UNCONFIRMED_FIX : null],
   ]);
+}
+
+function caText(ca: CaStatus, nowMs: number): string {
+  if (ca.isRetired) return `${ca.id}, retired`;
+  const name = ca.isDefault && ca.id !== 'default' ? `${ca.id} (default)` : ca.id;
+  if (ca.isRevoked) return `${name}, revoked; run: akamu ca renew --new-key`;
+  return `${name}, valid until ${expiryText(ca.expiresMs, nowMs)}`;
 }
 
 function clusterText({ mode, verdict, nodes, unreachable, unconfirmed }: ClusterHealth): string {

@@ -20,7 +20,7 @@ const EXPIRING_MS = 90 * DAY_MS;
 
 export function casPage({ items }: CaList, { nowMs }: Viewer): Html {
   const rows = items.map((ca) => [
-    html`${linkTo(ca)}${ca.isDefault ? html` ${badge('default')}` : undefined}`,
+    html`${linkTo(ca)}${roleBadge(ca)}`,
     mono(ca.id),
     expiryBadge(ca.expiresMs, nowMs),
     ca.chain[0]?.keyType,
@@ -67,7 +67,7 @@ ${pemLink('Download chain', `${id}-chain.pem`, pem)}`;
   });
   return html`${heading(ca.name, { parent: ['/cas', 'Certificate authorities'], actions })}
 ${factsOf([
-  ['ACME directory URL', isRetired(ca) ? '' : copyable(ca.directoryUrl, 'directory URL')],
+  ['ACME directory URL', copyable(ca.directoryUrl, 'directory URL')],
   ['CRL', endpointOf(ca.crl, 'CRL URL')],
   ['OCSP', endpointOf(ca.ocsp, 'OCSP URL')],
   ['Root certificate', ca.rootUrl && copyable(ca.rootUrl, 'root certificate URL')],
@@ -81,9 +81,14 @@ ${factsOf([
 ${links}${others}`;
 }
 
+function roleBadge(ca: CaDetails): Html | undefined {
+  if (ca.isDefault) return html` ${badge('default')}`;
+  return isRetired(ca) ? html` ${badge('retired')}` : undefined;
+}
+
 function usageOf(ca: CaDetails): string {
   if (ca.isDefault) return 'All orders, unless their profile or directory selects another CA';
-  if (isRetired(ca)) return 'Only its CRL and OCSP: it requires a profile and has none';
+  if (isRetired(ca)) return 'Revocation only, because it is retired';
   return ca.requiresProfile ? 'Orders with one of its profiles' : 'All orders in its directory';
 }
 

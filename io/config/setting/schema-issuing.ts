@@ -136,7 +136,7 @@ export const CA: Keys<CaConfig> = {
     type: 'text',
     format: 'url',
     optional: true,
-    example: 'http://acme.example.com/ca/crl',
+    example: 'http://acme.example.com/ca/default/crl',
     doc: 'CRL URL to include in every certificate.',
     breaks:
       'It cannot be changed in certificates already issued. Use http://, so that clients can ' +
