@@ -2,7 +2,9 @@
 // Also holds the disk readers that checkers share.
 // Invariant: explanations cost nothing until an invariant is violated.
 
+import { entryFromText } from '../../core/crdt/manifest.ts';
 import { keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
+import type { Schema } from '../../core/crdt/schema.ts';
 import type { DiskView, Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 import type { Finding } from './checker.ts';
@@ -175,4 +177,11 @@ function recordsOf(observation: Extract<Observation, { kind: 'durable' | 'step' 
 
 function textOf(body: unknown): string {
   return typeof body === 'string' ? body : '';
+}
+
+/** A tombstone whose row was lost is still durable in the manifest. */
+export function lostTombstone(disk: DiskView, schema: Schema, key: string): Record | undefined {
+  const text = disk.metadata.get(`manifest/${key}`);
+  const entry = text === undefined ? undefined : entryFromText(schema, key, text);
+  return entry && schema.isTombstone(entry) ? entry : undefined;
 }

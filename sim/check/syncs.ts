@@ -27,7 +27,8 @@ export class Syncs {
     if (input.kind === 'sync-response') {
       const { from, page } = input;
       this.#reachable.add(from);
-      const isPartial = isJsonObject(page) && page['next'] != null;
+      // The delta that ends a key scan is complete, yet has a cursor.
+      const isPartial = isJsonObject(page) && page['next'] != null && page['complete'] == null;
       const isUnreadable = effects.some((one) => one.kind === 'mark' && one.name === UNKNOWN_BASE);
       const isRepeated = effects.some((one) => one.kind === 'send-sync' && one.peer === from);
       if (isUnreadable && !isRepeated) this.#fail(from);

@@ -7,7 +7,6 @@
 // delta built before one of its records was removed.
 
 import { type Effect, goesAhead, type WebResponse } from '../../core/contract/effect.ts';
-import { entryFromText } from '../../core/crdt/manifest.ts';
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import { meantBy, wantsInFull } from '../../core/gossip/vector-codec.ts';
@@ -15,7 +14,7 @@ import type { Json } from '../../core/lib/json.ts';
 import { bodyOf, headerOf, idOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { lowered } from '../check/content.ts';
-import { about, nodeHistory, seenOf } from '../check/explanation.ts';
+import { about, lostTombstone, nodeHistory, seenOf } from '../check/explanation.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -227,7 +226,7 @@ function pageAhead(page: Json, seen: Seen): Ahead | undefined {
   const { records, complete } = page as Members;
   for (const entry of records as readonly Json[]) {
     const [kind, id, origin, seq, fields] = entry as [string, string, string, number, Members];
-    const held = disk.get(kind, id) ?? lostTombstone(seen, keyText({ kind, id }));
+    const held = disk.get(kind, id) ?? lostTombstone(disk, schema, keyText({ kind, id }));
     if (held?.fields === fields) continue;
     if (held === undefined && at.forgotten.has(keyText({ kind, id }))) continue;
     if (
@@ -238,13 +237,6 @@ function pageAhead(page: Json, seen: Seen): Ahead | undefined {
     }
   }
   return complete === null ? undefined : vectorAhead((complete as Members)['vector'], seen);
-}
-
-/** A tombstone whose row was lost is still durable in the manifest. */
-function lostTombstone({ disk, schema }: Seen, key: string): Record | undefined {
-  const text = disk.metadata.get(`manifest/${key}`);
-  const entry = text === undefined ? undefined : entryFromText(schema, key, text);
-  return entry && schema.isTombstone(entry) ? entry : undefined;
 }
 
 /** Skips the check in the common case that neither the vector nor the disk has changed. */

@@ -8,7 +8,14 @@
 import { type Dot, keyText, type Record } from '../../core/crdt/record.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { lowered, mayBeSwept } from '../check/content.ts';
-import { about, floorOf, recordText, timeText, vectorOfDisk } from '../check/explanation.ts';
+import {
+  about,
+  floorOf,
+  lostTombstone,
+  recordText,
+  timeText,
+  vectorOfDisk,
+} from '../check/explanation.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -85,7 +92,8 @@ function uncovered(
   for (let seq = after + 1; seq <= through; seq++) {
     const event = events?.get(seq);
     if (event === undefined) continue;
-    const held = disk.get(event.kind, event.id);
+    const held =
+      disk.get(event.kind, event.id) ?? lostTombstone(disk, world.schema, keyText(event));
     if (held === event) continue;
     // A peer that has swept a record cannot send its last version, so an older one may remain here.
     if (mayBeSwept(event, world) || (held === undefined && isPurged(event))) continue;
