@@ -80,12 +80,17 @@ export class Bootstrap {
   /** Whether this node may serve; once true, it stays true. `isEstablished`: it served before. */
   knowsEnough(
     isEstablished: boolean,
-    membership: Pick<Membership, 'peers' | 'unidentified' | 'unanswered' | 'isPassive'>,
+    membership: Pick<
+      Membership,
+      'peers' | 'unidentified' | 'unanswered' | 'isPassive' | 'isLoaded'
+    >,
     monoMs: number,
   ): boolean {
     const startMonoMs = (this.#startMonoMs ??= monoMs);
     const wasEstablished = (this.#wasEstablished ??= isEstablished);
     if (this.#knowsEnough) return true;
+    // Before the members are loaded, a member that has completed its handshake is in neither list below.
+    if (!membership.isLoaded && !membership.isPassive) return false;
     const strangers = membership.unidentified.length;
     // A passive node calls no peers, so it would wait forever.
     const peers = membership.isPassive ? [] : membership.peers;
