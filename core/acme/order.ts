@@ -182,6 +182,9 @@ function orderBody(tx: Transaction, policy: Policy, order: Draft): JsonObject {
   };
 }
 
+/** Begins the error of an order that is invalid only because of an authorization. */
+export const AUTHORIZATION_FAILED = 'an authorization of this order is';
+
 /** Why an order is invalid: its stored error, its expiry, or a failed authorization. */
 function orderError(tx: Transaction, order: Draft): Json {
   const stored = valueOf(order.fields['error']);
@@ -189,7 +192,7 @@ function orderError(tx: Transaction, order: Draft): Json {
   const { expiresMs } = orderSpec(order);
   if (expiresMs <= tx.now.wallMs) return errorObject('malformed', 'the order has expired');
   const lost = proofsOf(tx, order).find((status) => status !== 'valid' && status !== 'pending');
-  return errorObject('unauthorized', `an authorization of this order is ${lost}`);
+  return errorObject('unauthorized', `${AUTHORIZATION_FAILED} ${lost}`);
 }
 
 function readIdentifiers(

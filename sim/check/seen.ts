@@ -3,6 +3,7 @@
 // the rank of the stored status beneath them. Failed issuance is stored, so it has its own rank.
 // Invariant: a higher rank is a later state.
 
+import { AUTHORIZATION_FAILED } from '../../core/acme/order.ts';
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { ISSUE_PROBLEMS } from '../../core/contract/issuance.ts';
 import type { JsonObject } from '../../core/lib/json.ts';
@@ -54,11 +55,10 @@ export function hidesStatus({ object, status }: Shown): boolean {
 
 function shownOrder(body: JsonObject): Shown | undefined {
   const order = shown('order', idOf(body['finalize']), body['status']);
-  const { type } = (body['error'] ?? {}) as JsonObject;
-  // `unauthorized` proves nothing: an order also shows it when an authorization has failed.
-  const hasFailed = ISSUE_PROBLEMS.some((problem) => {
-    return problem !== 'unauthorized' && String(type).endsWith(`:${problem}`);
-  });
+  const { type, detail } = (body['error'] ?? {}) as JsonObject;
+  const hasFailed =
+    ISSUE_PROBLEMS.some((problem) => String(type).endsWith(`:${problem}`)) &&
+    !String(detail).startsWith(AUTHORIZATION_FAILED);
   return order && hasFailed ? { ...order, rank: FAILED } : order;
 }
 

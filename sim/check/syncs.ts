@@ -1,6 +1,6 @@
 // Follows the syncs of one process, so that checkers can tell a fresh answer from a stale one.
 // Invariant: a response is fresh for a question only if its request was sent after the question
-// arose, and it leaves nothing to fetch. An earlier one may predate the write that a client saw.
+// arose, and it leaves no records to fetch. An earlier one may predate the write that a client saw.
 
 import { isJsonObject } from '../../core/lib/json.ts';
 import type { Observed } from './checker.ts';
@@ -27,7 +27,7 @@ export class Syncs {
     if (input.kind === 'sync-response') {
       const { from, page } = input;
       this.#reachable.add(from);
-      // The delta that ends a key scan is complete, yet has a cursor.
+      // During a key scan, a delta with all the records still has a cursor.
       const isPartial = isJsonObject(page) && page['next'] != null && page['complete'] == null;
       const isUnreadable = effects.some((one) => one.kind === 'mark' && one.name === UNKNOWN_BASE);
       const isRepeated = effects.some((one) => one.kind === 'send-sync' && one.peer === from);

@@ -12,7 +12,7 @@ const MEMBER = { node: 'n0', url: '', kem: '', certificate: '', madeMs: 0 };
 const EVENTS = {
   answer: { kind: 'sync-response', from: 'n0', page: { next: null } },
   partial: { kind: 'sync-response', from: 'n0', page: { next: {} } },
-  scanned: { kind: 'sync-response', from: 'n0', page: { next: {}, complete: {} } },
+  scanning: { kind: 'sync-response', from: 'n0', page: { next: {}, complete: {} } },
   failure: { kind: 'unreachable', peer: 'n0', reason: 'no answer' },
 } as const satisfies { readonly [name: string]: Input };
 
@@ -54,7 +54,7 @@ test('a partial delta is not an answer', () => {
 });
 
 test('a complete delta is an answer, even with the cursor of a key scan', () => {
-  assert.ok(mayDeny('request', 'ask', 'scanned'));
+  assert.ok(mayDeny('request', 'ask', 'scanning'));
 });
 
 test('an unreachable member is not waited for', () => {

@@ -155,6 +155,8 @@ function holds(disk: DiskView, record: Record, world: WorldView): boolean {
 function lost({ node, record, disks }: Acknowledged, world: WorldView): readonly Finding[] {
   const { cluster, schema } = world;
   if (!cluster.some(({ disk }) => disks.includes(disk))) return [];
+  // A node that was away keeps its older version if the others swept the record meanwhile.
+  if (mayBeSwept(record, world)) return [];
   const lacking = cluster.find(({ disk }) => {
     // A later deletion may have been purged.
     const isDeleted = schema.isDeletable(record.kind) && !disk.get(record.kind, record.id);

@@ -36,7 +36,7 @@ export function vector(): Checker {
     watches: ['durable', 'disk'],
     observe: (observation, world) => {
       if (observation.kind === 'disk') {
-        if (observation.how === 'damaged') noteDamage(damaged, events, observation.disk);
+        if (observation.how === 'damaged') noteDamage(damaged, events, observation.disk, world);
         forgetLost(events, world);
         checked[observation.node] = new Map(vectorOfDisk(observation.disk));
       }
@@ -92,8 +92,7 @@ function uncovered(
   for (let seq = after + 1; seq <= through; seq++) {
     const event = events?.get(seq);
     if (event === undefined) continue;
-    const held =
-      disk.get(event.kind, event.id) ?? lostTombstone(disk, world.schema, keyText(event));
+    const held = disk.get(event.kind, event.id);
     if (held === event) continue;
     // A peer that has swept a record cannot send its last version, so an older one may remain here.
     if (mayBeSwept(event, world) || (held === undefined && isPurged(event))) continue;
@@ -111,17 +110,19 @@ function uncovered(
   return undefined;
 }
 
-/** Drops the events of records that are missing from a disk whose vector covers them. */
+/** Drops the events of records that are missing from a disk whose vector or manifest has them. */
 function noteDamage(
   damaged: Set<string>,
   events: Map<string, Map<number, Record>>,
   disk: DiskView,
+  { schema }: WorldView,
 ): void {
   const vector = vectorOfDisk(disk);
   for (const [origin, own] of events) {
     for (const [seq, event] of own) {
-      if (seq > (vector.get(origin) ?? 0) || disk.get(event.kind, event.id) !== undefined) continue;
-      damaged.add(keyText(event));
+      if (disk.get(event.kind, event.id) !== undefined) continue;
+      const key = keyText(event);
+      if (seq <= (vector.get(origin) ?? 0) || lostTombstone(disk, schema, key)) damaged.add(key);
     }
   }
   for (const own of events.values()) {
