@@ -23,7 +23,7 @@ const barrierOf = slot((_: Memory) => ({ isRepeated: false }));
 export function requireFresh(tx: Transaction, key: RecordKey): void {
   const { gossip } = tx.node;
   if (gossip === undefined || !mayBeStale(tx, gossip, key)) return;
-  // Every status that was shown is on two nodes, so one member may be missing.
+  // A status is replicated before it is shown, so one member may be missing.
   if (tx.syncBarrier(BEFORE, 'all but one')) return;
   // More are missing. The next barrier leaves out those that have turned out to be unreachable.
   const barrier = barrierOf(tx.memory);

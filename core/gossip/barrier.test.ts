@@ -329,7 +329,7 @@ test('an answer to an ask from before a wave does not end it', () => {
   assert.is(waves.answered('y', false), true, 'it has more for us');
   assert.is(waves.takeEnded(1_000), undefined);
   assert.is(waves.answered('y', true), true);
-  assert.equal(waves.takeEnded(1_000), { key: first, asked: 'all', late: [] });
+  assert.equal(waves.takeEnded(1_000), { key: first, coverage: 'all', late: [] });
   assert.is(waves.takeEnded(1_000), undefined);
 });
 
@@ -342,7 +342,7 @@ test('who comes during a wave waits for the next one, which keeps its distance',
   assert.is.not(second.id, first.id);
   assert.is(waves.mayBegin(2_000), false, 'one at a time');
   waves.failed('x');
-  assert.equal(waves.takeEnded(1_010), { key: first, asked: 'all but one', late: [] });
+  assert.equal(waves.takeEnded(1_010), { key: first, coverage: 'all but one', late: [] });
   assert.is(waves.mayBegin(1_010), false);
   assert.is(waves.nextMonoMs, 1_000 + LIMITS.barrierPauseMs);
   assert.is(waves.mayBegin(waves.nextMonoMs), true);
@@ -369,7 +369,11 @@ test('a wave ends by itself', () => {
   const key = enter(waves);
   waves.begin(1_000, 'reachable', ['x'], ['x']);
   assert.is(waves.nextMonoMs, 1_000 + LIMITS.barrierMs);
-  assert.equal(waves.takeEnded(1_000 + LIMITS.barrierMs), { key, asked: 'partial', late: ['x'] });
+  assert.equal(waves.takeEnded(1_000 + LIMITS.barrierMs), {
+    key,
+    coverage: 'partial',
+    late: ['x'],
+  });
   assert.is(waves.nextMonoMs, Number.POSITIVE_INFINITY);
 });
 

@@ -25,7 +25,7 @@ export interface Ended {
   /** The key that its requests wait on. */
   readonly key: RecordKey;
   /** The members that responded and had nothing more for us. */
-  readonly asked: Coverage | 'partial';
+  readonly coverage: Coverage | 'partial';
   /** Peers that timed out, except those that also timed out in the previous barrier. */
   readonly late: readonly string[];
 }
@@ -98,7 +98,7 @@ export class Barrier {
     this.#late = new Set(left.keys());
     const missed = failures + left.size;
     const incomplete = missed === 1 && asked === 'all' ? 'all but one' : 'partial';
-    return { key: keyOf(this.#number), asked: missed === 0 ? asked : incomplete, late };
+    return { key: keyOf(this.#number), coverage: missed === 0 ? asked : incomplete, late };
   }
 }
 

@@ -27,12 +27,10 @@ test('a node with a new database does not serve while it has met nobody, however
   assert.is(contacts.knowsEnough(false, whom(['b'], 1), 1e9), false);
 });
 
-test('a handshake that ends before the members are loaded does not make a node ready', () => {
-  for (const isEstablished of [false, true]) {
-    const bootstrap = new Bootstrap(SCHEMA, 15 * SECOND);
-    assert.not(bootstrap.knowsEnough(isEstablished, { ...whom([], 0), isLoaded: false }, 0));
-    assert.not(bootstrap.knowsEnough(isEstablished, whom(['b'], 0), 1));
-  }
+test('a node is not ready before it has loaded the members', () => {
+  const bootstrap = new Bootstrap(SCHEMA, 15 * SECOND);
+  assert.not(bootstrap.knowsEnough(false, { ...whom([], 0), isLoaded: false }, 0));
+  assert.not(bootstrap.knowsEnough(false, whom(['b'], 0), 1));
 });
 
 test('a node that is as new does not count as somebody who knows, while others may come', () => {

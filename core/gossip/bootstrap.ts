@@ -72,6 +72,14 @@ export class Bootstrap {
     if (!this.#knowsEnough && this.#met.size > 0) this.#nextMonoMs = monoMs;
   }
 
+  /** Notes that the members are loaded, which is all that a node without peers waits for. */
+  loaded(
+    { peers, unidentified }: Pick<Membership, 'peers' | 'unidentified'>,
+    monoMs: number,
+  ): void {
+    if (!this.#knowsEnough && peers.length + unidentified.length === 0) this.#nextMonoMs = monoMs;
+  }
+
   /** Forgets all other peers. */
   keep(peers: readonly string[]): void {
     for (const peer of this.#met) if (!peers.includes(peer)) this.#met.delete(peer);
@@ -89,7 +97,7 @@ export class Bootstrap {
     const startMonoMs = (this.#startMonoMs ??= monoMs);
     const wasEstablished = (this.#wasEstablished ??= isEstablished);
     if (this.#knowsEnough) return true;
-    // Before the members are loaded, a member that has completed its handshake is in neither list below.
+    // Until they are loaded, it can look as if there were no members to wait for.
     if (!membership.isLoaded && !membership.isPassive) return false;
     const strangers = membership.unidentified.length;
     // A passive node calls no peers, so it would wait forever.

@@ -177,6 +177,7 @@ export class Gossip {
         break;
       case 'members-loaded':
         this.#membership.markLoaded();
+        this.#bootstrap.loaded(this.#membership, monoMs);
         break;
       case 'identified':
         this.#membership.met(input.url, input.descriptor, monoMs);
@@ -374,7 +375,7 @@ export class Gossip {
     if (ended === undefined) return;
     for (const peer of ended.late)
       this.#lines.log('warn', 'slow peer is delaying requests', { peer });
-    out.push({ kind: 'barrier-passed', key: ended.key, coverage: ended.asked });
+    out.push({ kind: 'barrier-passed', key: ended.key, coverage: ended.coverage });
   }
 
   #committed(

@@ -36,6 +36,15 @@ function membership(peers: readonly string[] = []): Membership {
   return made;
 }
 
+test('with discovery, a node is known to be passive only once its members are loaded', () => {
+  const options = { self: descriptorOf('self'), peers: [], intervalMs: 1000 };
+  assert.ok(new Membership(options, 7).isPassive);
+  const members = new Membership({ ...options, discovery: true }, 7);
+  assert.not(members.isPassive);
+  members.markLoaded();
+  assert.ok(members.isPassive);
+});
+
 test('what is not a descriptor is refused', () => {
   const good = descriptorOf('a');
   assert.equal(readDescriptor(good), good);

@@ -153,7 +153,8 @@ export class Membership {
 
   /** No peers are configured, so this node answers calls but starts no rounds. */
   get isPassive(): boolean {
-    return this.#contacts.size === 0;
+    // With discovery, the members that are still to be loaded count as configured.
+    return this.#contacts.size === 0 && (this.#isLoaded || this.#discovery === undefined);
   }
 
   /** A member's URL: the configured one that it answers at, or else the one in its descriptor. */

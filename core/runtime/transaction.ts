@@ -254,7 +254,7 @@ export class Transaction<A extends App = App> implements Store {
 
   /**
    * Makes sure that this node has what the reachable members have, before it acts on the absence of
-   * a record. Returns whether all of `coverage` answered. The first call throws NeedsBarrier.
+   * a record. Returns whether the barrier reached `coverage`. The first call throws NeedsBarrier.
    */
   syncBarrier(before: string, coverage: Coverage = 'reachable'): boolean {
     if (this.isSingleNode) return true;

@@ -252,7 +252,7 @@ function emptyBarriers(): readonly Patch[] {
     }),
     patch(Barrier, 'takeEnded', () => {
       return function (this: Barrier) {
-        return entered.delete(this) ? { key: this.nextKey, asked: 'all', late: [] } : undefined;
+        return entered.delete(this) ? { key: this.nextKey, coverage: 'all', late: [] } : undefined;
       };
     }),
   ];
