@@ -221,7 +221,7 @@ test('a CA that is gone is not made anew beside a database that was used with it
       said,
       /data\/ca\/key\.pem and data\/ca\/cert\.pem\) are missing, .* data\/akamu\.db /,
     );
-    assert.match(said, /Restore the CA files, or start with an empty database .*"\n$/);
+    assert.match(said, /Restore the CA files, or copy them from another node .*"\n$/);
     assert.not.ok(existsSync(ca));
   });
 });

@@ -22,7 +22,7 @@ import { refusalOfDevice } from './attestation.ts';
 import { COMPROMISED } from './compromise.ts';
 import { isGranting } from './grant.ts';
 import { refusalOfAddress } from './mail-reply.ts';
-import { caForProfile, mayIssueDefault, profileDenial } from './profile.ts';
+import { caForProfile, issuerDenial, profileDenial } from './profile.ts';
 import { imposedProfile, ruleAgainst } from './rules.ts';
 
 export interface Denial {
@@ -131,13 +131,10 @@ function orderDenial(application: OrderApplication, nowMs: number): Denial | und
     const detail = `this account must use the profile "${imposed}"; create a new order`;
     return { problem: 'invalidProfile', detail };
   }
-  if (profile === undefined && !mayIssueDefault(policy, ca)) {
-    const detail = `the CA "${ca.id}" now issues only through profiles; create a new order`;
-    return { problem: 'invalidProfile', detail };
-  }
   const unfit =
     profile === undefined ? undefined : profileDenial(policy, profile, account.record, identifiers);
-  if (unfit !== undefined) return { problem: 'invalidProfile', detail: unfit };
+  const detail = unfit ?? issuerDenial(policy, ca, profile);
+  if (detail !== undefined) return { problem: 'invalidProfile', detail };
   const badKey = keyFault(application);
   return badKey === undefined ? caDenial(ca, nowMs) : { problem: 'badCSR', detail: badKey };
 }

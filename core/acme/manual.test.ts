@@ -141,6 +141,7 @@ test('an operator who is limited to some CAs can use no other, not even through 
   denied(issue(rig, { ca: 'idle' }), /"idle" is retired/);
   assert.is(issue(rig, { ca: 'lab' }).body['profile'], 'bench');
   assert.is(issue(rig, { cas: ['lab'] }).body['ca'], 'lab');
+  assert.is(issue(rig, { cas: ['idle', 'lab'] }).body['ca'], 'lab');
   denied(issue(rig, { cas: ['lab'], ca: 'default' }), /"default" does not exist/);
   denied(issue(rig, { cas: ['lab'], profile: 'year' }), /another CA/);
 });

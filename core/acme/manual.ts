@@ -32,7 +32,7 @@ import {
 } from './issue.ts';
 import { requireOneKind } from './order.ts';
 import { readPeriod } from './period.ts';
-import { chosenIssuer, hasDirectory, mailTerms } from './profile.ts';
+import { chosenIssuer, hasDirectory, mailTerms, takesOrders } from './profile.ts';
 
 export interface ManualCommand {
   /** DER, unpadded base64url. Only its key is used. */
@@ -175,7 +175,8 @@ function planned(tx: Transaction, command: ManualCommand): ManualRequest {
 function issuerOf(tx: Transaction, { profile, ca: given, cas }: ManualCommand) {
   const { policy } = tx;
   const needsOwn = profile === undefined && !isWithin(cas, issuingCa(policy).id);
-  const id = given ?? (needsOwn ? cas![0]! : undefined);
+  const own = needsOwn ? (cas!.find((ca) => takesOrders(policy, { ca })) ?? cas![0]!) : undefined;
+  const id = given ?? own;
   const scope = id === undefined ? undefined : { ca: id };
   if (scope && !(hasDirectory(policy, scope) && isWithin(cas, scope.ca))) {
     throw problem('malformed', `the CA "${id}" does not exist; check its ID with akamu ca show`);

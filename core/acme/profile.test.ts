@@ -345,8 +345,18 @@ test('an open order without a profile cannot be finalized once its CA requires o
   const client = offering({}, { cas: [ca, { ...lab, issuesWithoutProfile: true }] });
   const order = client.post('/acme/lab/new-order', { identifiers }).body;
   client.prove(order);
-  reload(client.rig, { cas: [ca, lab] });
+  const profiles = new Map([['lab', profile({}, { ca: 'lab' })]]);
+  reload(client.rig, { cas: [ca, lab], profiles });
   refused(client.finalize(order), 'invalidProfile', /"lab" now issues only through profiles/);
+});
+
+test('a retired CA does not sign an open order whose profile has moved to another CA', () => {
+  const cas = [POLICY.cas[0], { ...POLICY.cas[0], id: 'lab' }] as const;
+  const client = offering({ short: profile({}, { ca: 'lab' }) }, { cas });
+  const order = client.post('/acme/lab/new-order', { identifiers }).body;
+  client.prove(order);
+  reload(client.rig, { profiles: new Map([['short', profile()]]) });
+  refused(client.finalize(order), 'invalidProfile', /"lab" is retired/);
 });
 
 test.run();

@@ -38,9 +38,20 @@ export function defaultIssuerIn(policy: Policy, { ca: id, profile }: Scope): CaP
   return ca === issuingCa(policy) || ca?.issuesWithoutProfile ? ca : undefined;
 }
 
-/** Whether this key of a CA may sign a certificate that has no profile. */
-export function mayIssueDefault(policy: Policy, { id }: CaPolicy): boolean {
-  return defaultIssuerIn(policy, { ca: configuredId(policy, id) }) !== undefined;
+/** Why an order's CA no longer signs it; undefined if it does. */
+export function issuerDenial(
+  policy: Policy,
+  { id }: CaPolicy,
+  profile: string | undefined,
+): string | undefined {
+  const scope = { ca: configuredId(policy, id) };
+  if (!takesOrders(policy, scope)) return notIssuing(scope);
+  if (profile !== undefined || defaultIssuerIn(policy, scope) !== undefined) return undefined;
+  return `the CA "${scope.ca}" now issues only through profiles; create a new order`;
+}
+
+function notIssuing({ ca }: Scope): string {
+  return `the CA "${ca}" is retired, or none of its profiles is available; use another CA`;
 }
 
 /**
@@ -63,7 +74,7 @@ export function hasDirectory(policy: Policy, scope: Scope): boolean {
   return isConfigured || takesOrders(policy, scope);
 }
 
-function takesOrders(policy: Policy, scope: Scope): boolean {
+export function takesOrders(policy: Policy, scope: Scope): boolean {
   return defaultIssuerIn(policy, scope) !== undefined || profilesIn(policy, scope).length > 0;
 }
 
@@ -78,10 +89,7 @@ export function chosenIssuer(
   requested: string | undefined,
 ): { readonly ca: CaPolicy; readonly choice: Choice | undefined } {
   const { tx, policy, scope = {} } = call;
-  if (!takesOrders(policy, scope)) {
-    const detail = `the CA "${scope.ca}" is retired and no longer issues certificates; use another CA`;
-    throw problem('malformed', detail, { status: 403 });
-  }
+  if (!takesOrders(policy, scope)) throw problem('malformed', notIssuing(scope), { status: 403 });
   const imposed = imposedProfile(policy, account, eabRecordOf(tx, account));
   const name = imposed ?? requested;
   const ca = name === undefined ? defaultIssuerIn(policy, scope) : undefined;

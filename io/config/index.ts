@@ -7,7 +7,12 @@ export { exampleConfig } from './example.ts';
 export { unenforceableProfiles } from './imposed-profiles.ts';
 export { DEFAULT_CONFIG_FILE, type LoadedConfig, type LoadResult, loadConfig } from './load.ts';
 export { openings, withoutSettings } from './openings.ts';
-export { issuesWithoutProfile, profilesIn, validitySecsOf } from './profile-relations.ts';
+export {
+  isRetired,
+  issuesWithoutProfile,
+  profilesIn,
+  validitySecsOf,
+} from './profile-relations.ts';
 export { type ConfigResult, readConfig } from './read.ts';
 export type { WantedSecrets } from './secret-source.ts';
 export {

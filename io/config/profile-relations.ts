@@ -36,8 +36,16 @@ export function validitySecsOf(
 
 /** Whether a CA offers the default certificate. Unless set, a profile for it turns that off. */
 export function issuesWithoutProfile(config: Config, ca: CaConfig): boolean {
-  const hasProfile = profilesIn(config).some(({ profile }) => profile.ca === ca.id);
-  return ca.isDefault || !(ca.requireProfile ?? hasProfile);
+  return ca.isDefault || !(ca.requireProfile ?? hasProfile(config, ca));
+}
+
+/** Whether a CA accepts no orders, and only serves revocation. */
+export function isRetired(config: Config, ca: CaConfig): boolean {
+  return !issuesWithoutProfile(config, ca) && !hasProfile(config, ca);
+}
+
+function hasProfile(config: Config, { id }: CaConfig): boolean {
+  return profilesIn(config).some(({ profile }) => profile.ca === id);
 }
 
 /** Whether a CA other than the default offers the default certificate, and no setting says so. */

@@ -75,11 +75,11 @@ function refuses(config: CaConfig, used: CertificateAuthority, pattern: RegExp):
   assert.equal(readdirSync(directory), before);
 }
 
-test('a CA whose files are gone is not made anew, and all that matters is named', () => {
+test('a CA whose files are gone is not recreated, and the error names them', () => {
   const config = configure();
-  const gone = `${config.keyFile} and ${config.certFile}\\) are missing, but the database my.db belongs`;
+  const gone = `${config.keyFile} and ${config.certFile}\\) are missing, but the database my.db already knows`;
   refuses(config, open(configure()), new RegExp(gone));
-  refuses(config, open(configure()), /Restore the CA files, or start with an empty database/);
+  refuses(config, open(configure()), /Restore the CA files, or copy them from another node/);
 });
 
 test('a root of another CA does not let an issuing CA be made', () => {

@@ -59,8 +59,8 @@ export function requireUnused(
   if (lineage === undefined || (root !== undefined && isSame(lineage, [root]))) return;
   throw new CaError(
     `the files of CA "${id}" (${paths.key} and ${paths.cert}) are missing, but the database ` +
-      `${lineage.database} belongs to this CA. Restore the CA files, or start with an empty ` +
-      'database to create a new CA',
+      `${lineage.database} already knows this CA. Restore the CA files, or copy them from ` +
+      'another node of the cluster. To create a new CA instead, give it a different id',
   );
 }
 

@@ -197,9 +197,9 @@ function openRoot(
   }
   if (file !== undefined) {
     throw new CaError(
-      'a new intermediate certificate is needed, but the key for the root certificate ' +
-        `${paths.rootCert} is missing; restore it as ${paths.rootKey}, or move the ` +
-        'certificate away to create a new root CA',
+      `cannot create the intermediate ${paths.cert}, because the key for the root certificate ` +
+        `${paths.rootCert} is missing; restore it as ${paths.rootKey}, or set key_file and ` +
+        'cert_file to another folder to create a new root CA',
     );
   }
   const { key, content } = rootKey

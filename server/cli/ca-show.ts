@@ -4,12 +4,7 @@
 import { counted, DAY_MS } from '../../core/lib/time.ts';
 import { dayOf } from '../../io/printable.ts';
 import type { CaList } from '../admin/authorities.ts';
-import {
-  type CaDetails,
-  type ChainCertificate,
-  type Endpoint,
-  isRetired,
-} from '../records/authorities.ts';
+import type { CaDetails, ChainCertificate, Endpoint } from '../records/authorities.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
 import { type Context, type ExitCode, type OptionValues, textOption } from './command.ts';
 import { exposedKeysText } from './exposed-keys.ts';
@@ -26,12 +21,15 @@ export function showCa(values: OptionValues, context: Context): Promise<ExitCode
       const fix = ids === '' ? 'ask an administrator for access to one' : `choose one of: ${ids}`;
       throw new AdminFailure(`no such CA; ${fix}`);
     }
-    show(values, context, ca, (shown) => caText(shown, Date.now()));
+    const others = wanted === undefined ? items.slice(1).map(({ id }) => id) : [];
+    const hint =
+      others.length > 0 ? `\nOther CAs: ${others.join(', ')}. Show one with --ca ID.\n` : '';
+    show(values, context, ca, (shown) => caText(shown, Date.now()) + hint);
   });
 }
 
 function stateText(ca: CaDetails): string | null {
-  if (isRetired(ca)) return `retired${ca.isRevoked ? ' and revoked' : ''}; issues no certificates`;
+  if (ca.isRetired) return `retired${ca.isRevoked ? ' and revoked' : ''}; issues no certificates`;
   return ca.isRevoked ? 'revoked; run: akamu ca renew --new-key' : null;
 }
 

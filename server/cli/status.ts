@@ -8,7 +8,7 @@ import {
   healthOf,
   UNCONFIRMED_FIX,
 } from '../console/cluster-health.ts';
-import { type CaDetails, isRetired } from '../records/authorities.ts';
+import type { CaDetails } from '../records/authorities.ts';
 import type { Statistics } from '../records/statistics.ts';
 import { AdminFailure, type AskedServer, askAdmin, callAdmin } from './admin-client.ts';
 import { expiryText } from './ca-show.ts';
@@ -30,10 +30,10 @@ export interface ServerStatus {
   readonly cluster: ClusterHealth | null;
 }
 
-interface CaStatus
-  extends Pick<CaDetails, 'id' | 'name' | 'isDefault' | 'expiresMs' | 'isRevoked'> {
-  readonly isRetired: boolean;
-}
+type CaStatus = Pick<
+  CaDetails,
+  'id' | 'name' | 'isDefault' | 'expiresMs' | 'isRevoked' | 'isRetired'
+>;
 
 interface CertificateCounts {
   readonly valid: number;
@@ -87,9 +87,8 @@ async function fetchStatus(server: AskedServer): Promise<ServerStatus> {
   const items = list === null ? [] : read<CaList>(list, 'items').items;
   const certificates = await fetchCounts(server).catch(withheld);
   const cluster = await fetchCluster(server).catch(withheld);
-  const cas = items.map((ca) => {
-    const { id, name, isDefault, expiresMs, isRevoked } = ca;
-    return { id, name, isDefault, expiresMs, isRevoked, isRetired: isRetired(ca) };
+  const cas = items.map(({ id, name, isDefault, expiresMs, isRevoked, isRetired }) => {
+    return { id, name, isDefault, expiresMs, isRevoked, isRetired };
   });
   const cannotIssue = cas.some(
     (ca) => !ca.isRetired && (ca.isRevoked || ca.expiresMs <= Date.now()),

@@ -3,12 +3,7 @@
 
 import { DAY_MS } from '../../core/lib/time.ts';
 import type { CaList } from '../admin/authorities.ts';
-import {
-  type CaDetails,
-  type ChainCertificate,
-  type Endpoint,
-  isRetired,
-} from '../records/authorities.ts';
+import type { CaDetails, ChainCertificate, Endpoint } from '../records/authorities.ts';
 import { type Html, html } from '../welcome/html.ts';
 import { certificateButtons, copyable, pemLink } from './controls.ts';
 import { badge, counted, dateTime, day, mono, relative } from './format.ts';
@@ -83,12 +78,12 @@ ${links}${others}`;
 
 function roleBadge(ca: CaDetails): Html | undefined {
   if (ca.isDefault) return html` ${badge('default')}`;
-  return isRetired(ca) ? html` ${badge('retired')}` : undefined;
+  return ca.isRetired ? html` ${badge('retired')}` : undefined;
 }
 
 function usageOf(ca: CaDetails): string {
   if (ca.isDefault) return 'All orders, unless their profile or directory selects another CA';
-  if (isRetired(ca)) return 'Revocation only, because it is retired';
+  if (ca.isRetired) return 'Revocation only, because it is retired';
   return ca.requiresProfile ? 'Orders with one of its profiles' : 'All orders in its directory';
 }
 

@@ -4,7 +4,7 @@
 import { MTC_PROFILE } from '../../core/contract/profile.ts';
 import { KEY_TYPES } from '../../io/config/setting/config.ts';
 import { DEFAULT_KEY_TYPE, type KeyFormat } from '../ca/key-formats.ts';
-import { type CaDetails, isRetired } from '../records/authorities.ts';
+import type { CaDetails } from '../records/authorities.ts';
 import { type Html, html } from '../welcome/html.ts';
 import { type Choice, dialogOf, selectOf } from './controls.ts';
 import { may, type Viewer } from './frame.ts';
@@ -63,7 +63,7 @@ function termsOf(cas: readonly CaDetails[]): Html {
     return html`<label>${title} ${selectOf(name, choices, '')}</label>`;
   };
   const profiles = cas.flatMap((ca) => ca.profiles);
-  const ids = cas.filter((ca) => !isRetired(ca)).map(({ id }) => id);
+  const ids = cas.filter((ca) => !ca.isRetired).map(({ id }) => id);
   return html`<div class="row">${profiles.length > 0 ? choice('Profile', 'profile', profiles) : undefined}
 ${ids.length > 1 ? choice('CA', 'ca', ids) : undefined}
 <label>Days valid <input type="number" name="days:integer" min="1" placeholder="Maximum"></label></div>`;

@@ -4,7 +4,7 @@
 
 import { issuingOf } from '../../core/ca/rollover.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
-import type { Config } from '../../io/config/index.ts';
+import { type Config, isRetired } from '../../io/config/index.ts';
 import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import type { Log } from '../../io/log.ts';
 import type { Metrics } from '../../io/metrics.ts';
@@ -59,12 +59,12 @@ export function watchAuthorities(watched: Watched, first: CaSource): () => void 
   return () => clearInterval(timer);
 }
 
-/** Warns about every CA that is revoked, has expired or expires soon. */
+/** Warns about every CA that is revoked, has expired or expires soon, unless it is retired. */
 export function tellOfEnds(
   { config, authorities, log }: Pick<Watched, 'config' | 'authorities' | 'log'>,
   nowMs: number,
 ): void {
-  for (const { id, validityDays } of config().ca) {
+  for (const { id, validityDays } of config().ca.filter((ca) => !isRetired(config(), ca))) {
     const authority = issuingOf(authorities.get(id)!, nowMs);
     const { expiresMs, startsMs } = authority;
     const leftMs = expiresMs - nowMs;

@@ -6,7 +6,12 @@ import { caUrl } from '../../core/contract/ca-paths.ts';
 import { LOG_CA } from '../../core/contract/log.ts';
 import { directoryPrefix, MTC_PROFILE } from '../../core/contract/profile.ts';
 import { isWithin } from '../../core/contract/role.ts';
-import { type CaConfig, type Config, issuesWithoutProfile } from '../../io/config/index.ts';
+import {
+  type CaConfig,
+  type Config,
+  isRetired,
+  issuesWithoutProfile,
+} from '../../io/config/index.ts';
 import { fromPem, toPem } from '../../io/files/pem.ts';
 import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import type { CertificateAuthority, OpenedCa } from '../ca/ca.ts';
@@ -44,8 +49,9 @@ export interface CaDetails {
   /** The common name of the certificate that signs; the id if it has none. */
   readonly name: string;
   readonly isDefault: boolean;
-  /** It issues only through its profiles. Without any, it is retired. */
   readonly requiresProfile: boolean;
+  /** It requires a profile, and none is configured. */
+  readonly isRetired: boolean;
   /** The Akamu version of the node that answered. */
   readonly version: string;
   readonly directoryUrl: string;
@@ -109,6 +115,7 @@ function describe(source: CaSource, opened: OpenedCa, nowMs: number): CaDetails 
     name: (names.ok ? names.value[0] : undefined) ?? id,
     isDefault: own?.isDefault ?? false,
     requiresProfile: own === undefined || !issuesWithoutProfile(config, own),
+    isRetired: own !== undefined && isRetired(config, own),
     version,
     directoryUrl: `${baseUrl}${directoryPrefix(own?.isDefault ? {} : { ca: id })}/directory`,
     profiles: profilesFor(source, id, nowMs),
@@ -123,11 +130,6 @@ function describe(source: CaSource, opened: OpenedCa, nowMs: number): CaDetails 
     rootCrlUrl: issuing.rootList === undefined ? null : rootCrlUrl,
     otherKeys: otherKeysOf(source, settings, opened, issuing),
   };
-}
-
-/** Whether a CA accepts no orders, and only serves its CRL and OCSP. */
-export function isRetired({ requiresProfile, profiles }: CaDetails): boolean {
-  return requiresProfile && profiles.length === 0;
 }
 
 function profilesFor({ config, authorities }: CaSource, id: string, nowMs: number): string[] {
