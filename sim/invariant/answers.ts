@@ -66,7 +66,11 @@ function follow(
   { node, input, effects, now }: Observed<'step'>,
   world: WorldView,
 ): Finding | undefined {
-  if (isExempt(world.nodes[node]!, 'answers')) return undefined;
+  if (isExempt(world.nodes[node]!, 'answers')) {
+    // The other models still need to learn which key created each account.
+    for (const one of effects) if (one.kind === 'persist') model.apply(one.records, one.forget);
+    return undefined;
+  }
   if (input.kind === 'request') open.set(input.request, input.web);
   if (input.kind === 'abandon') open.delete(input.request);
   if (input.kind === 'configure') model.policy = input.policy;
