@@ -44,7 +44,10 @@ function note(streaks: Map<string, Streak>, step: Observed<'step'>, world: World
     streaks.set(input.from, { firstMonoMs, lastMonoMs: now.monoMs });
   }
   for (const effect of effects) {
-    if (effect.kind === 'members') for (const id of effect.removed) streaks.delete(id);
+    if (effect.kind !== 'members') continue;
+    // A node that has itself been removed has no members left.
+    if (effect.members.length === 0) streaks.clear();
+    for (const id of effect.removed) streaks.delete(id);
   }
 }
 
