@@ -45,7 +45,7 @@ export function issuerDenial(
   profile: string | undefined,
 ): string | undefined {
   const scope = { ca: configuredId(policy, id) };
-  if (!takesOrders(policy, scope)) return notIssuing(scope);
+  if (isConfiguredCa(policy, scope) && !takesOrders(policy, scope)) return notIssuing(scope);
   if (profile !== undefined || defaultIssuerIn(policy, scope) !== undefined) return undefined;
   return `the CA "${scope.ca}" now issues only through profiles; create a new order`;
 }
@@ -69,9 +69,13 @@ export function validationIdentities(policy: Policy): readonly string[] {
 
 /** A retired CA keeps its directory, which clients need in order to revoke. */
 export function hasDirectory(policy: Policy, scope: Scope): boolean {
-  const ca = scope.ca === undefined ? undefined : caById(policy, scope.ca);
-  const isConfigured = ca !== undefined && ca.id !== LOG_CA && ca.successorOf === undefined;
-  return isConfigured || takesOrders(policy, scope);
+  return isConfiguredCa(policy, scope) || takesOrders(policy, scope);
+}
+
+/** Whether a scope names a `[[ca]]`, rather than one of its later keys or the issuance log's CA. */
+function isConfiguredCa(policy: Policy, { ca: id }: Scope): boolean {
+  const ca = id === undefined || id === LOG_CA ? undefined : caById(policy, id);
+  return ca !== undefined && ca.successorOf === undefined;
 }
 
 export function takesOrders(policy: Policy, scope: Scope): boolean {
