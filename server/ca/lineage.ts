@@ -60,7 +60,7 @@ export function requireUnused(
   throw new CaError(
     `the files of CA "${id}" (${paths.key} and ${paths.cert}) are missing, but the database ` +
       `${lineage.database} already knows this CA. Restore the CA files, or copy them from ` +
-      'another node of the cluster. To create a new CA instead, give it a different id',
+      'another node of the cluster. To discard all data and start over, use an empty database',
   );
 }
 

@@ -98,6 +98,17 @@ test('an overdue sync or a skewed clock is not healthy, as in the console', () =
   assert.not.match(text, /.{81}/);
 });
 
+test('the default CA is marked, and a retired one needs no renewal', () => {
+  const ca = { name: '', isDefault: false, expiresMs: 0, isRevoked: true, isRetired: false };
+  const cas = [
+    { ...ca, id: 'lab', isDefault: true },
+    { ...ca, id: 'old', isRetired: true },
+  ];
+  const rest = { healthy: false, ready: true, reason: null, version: null, directoryUrl: null };
+  const text = statusText({ ...rest, cas, certificates: null, cluster: null }, 0);
+  assert.match(text, /^CA +lab \(default\), revoked; run: .*\nCA +old, retired$/m);
+});
+
 test('orders are listed by state, and failed ones with the reason before the names', () =>
   withMembers(async (start) => {
     const member = await start('a');
