@@ -2,16 +2,17 @@
 // Detects: an acknowledged object that later goes missing; lost account contact updates.
 // Misses: other nodes and forwarded responses; order lists; status regressions
 // (monotonicity-seen.ts). Allows: replaced disks; orders and authorizations last shown so long ago
-// that they may have been swept.
+// that they may have been swept, in true time or by a clock that stayed ahead.
 
 import type { WebResponse } from '../../core/contract/effect.ts';
 import { sameJson } from '../../core/crdt/canonical.ts';
 import type { Json } from '../../core/lib/json.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { bodyOf, factsOf, idOf, problemOf } from '../actor/exchange-facts.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
+import { trueMs } from '../check/content.ts';
 import { about } from '../check/explanation.ts';
 import { shownBy } from '../check/seen.ts';
-import { HOUR } from '../lib/clock.ts';
 import type { WorldView } from '../world/world.ts';
 
 const PROMISE = 'a client reads what it was told';
@@ -75,7 +76,7 @@ export function readYourWrites(): Checker {
           return undefined;
         case 'call':
           begun.set(observation.call, at(observation.node));
-          ask(at(observation.node), open, observation);
+          ask(at(observation.node), open, observation, world);
           return undefined;
         case 'reply': {
           const relies = open.get(observation.call);
@@ -97,7 +98,12 @@ function nothing(): Told {
   return { objects: new Map(), contacts: new Map(), writing: new Map(), unclear: new Set() };
 }
 
-function ask(told: Told, open: Map<number, Relies>, { call, web, atUs }: Observed<'call'>): void {
+function ask(
+  told: Told,
+  open: Map<number, Relies>,
+  { call, web, atUs }: Observed<'call'>,
+  { sustainedMs }: WorldView,
+): void {
   const { route, ids, payload, bend, account } = factsOf(web);
   const kind = KIND_OF[route];
   if (kind === undefined || bend !== undefined) return;
@@ -114,7 +120,8 @@ function ask(told: Told, open: Map<number, Relies>, { call, web, atUs }: Observe
   const contact = isLook ? told.contacts.get(id) : undefined;
   const toldUs = told.objects.get(object);
   const isLasting = kind === 'account' || kind === 'certificate';
-  const isKnown = toldUs !== undefined && (isLasting || atUs - toldUs < 24 * HOUR);
+  const sweptByMs = Math.max(trueMs(atUs), sustainedMs);
+  const isKnown = toldUs !== undefined && (isLasting || sweptByMs - trueMs(toldUs) < DAY_MS);
   // A client that has since created another account signs as that one.
   const isOwn = account === id;
   open.set(call, { told, object, id, isKnown, isOwn, contact, isWrite });
