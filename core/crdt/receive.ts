@@ -149,7 +149,9 @@ function follow(state: ReplicaState, peer: string, delta: Delta, lastDay: number
     return isFetch ? { ...stay, state: onward(state, peer, delta, misses) } : stay;
   }
   const promoted = promote(state, delta, delta.complete, listedFloor, lastDay);
-  const after = isFetch ? dropPull(promoted, peer) : promoted;
+  const ended = isFetch ? dropPull(promoted, peer) : promoted;
+  const hasAdvanced = scan !== null || promoted.seen !== state.seen;
+  const after = hasAdvanced && state.abandonedScans > 0 ? { ...ended, abandonedScans: 0 } : ended;
   return { state: after, result: 'complete', mayRemove: isFetch };
 }
 

@@ -83,6 +83,8 @@ export interface ReplicaState extends DigestState {
   readonly generation: number;
   /** A counter for chain IDs. */
   readonly chains: number;
+  /** Key scans that were abandoned since a delta last advanced the vector or ended a scan. */
+  readonly abandonedScans: number;
   /** By peer. */
   readonly pulls: ReadonlyMap<string, Pull>;
 }
@@ -118,6 +120,7 @@ export function emptyReplica(schema: Schema, origin: Origin, boot: string): Repl
     clockMs: 0,
     generation: 0,
     chains: 0,
+    abandonedScans: 0,
     pulls: new Map(),
   };
 }
@@ -244,19 +247,27 @@ export function dropPull(state: ReplicaState, peer: string): ReplicaState {
 /** Marks a peer as unresponsive, so that a key scan with it no longer blocks other peers. */
 export function stall(state: ReplicaState, peer: string): ReplicaState {
   const pull = state.pulls.get(peer);
-  return pull?.scan == null ? state : withScan(state, peer, { waits: LIMITS.keyScanWaits });
+  return pull?.scan == null ? state : withScan(state, peer, { waits: maxWaits(state) });
 }
 
 /**
  * If `mustWait`, counts a delta that has to wait for the key scan with another peer. After
- * `LIMITS.keyScanWaits` of them that scan is abandoned, and starts over when its turn comes.
+ * too many of them that scan is abandoned, and starts over when its turn comes.
  */
 export function waitTurn(state: ReplicaState, peer: string, mustWait: boolean): ReplicaState {
   const other = reconciler(state);
   if (other === undefined || other === peer) return state;
   const { waits } = state.pulls.get(other)!.scan!;
-  if (waits >= LIMITS.keyScanWaits) return withScan(state, other, null);
-  return mustWait ? withScan(state, other, { waits: waits + 1 }) : state;
+  if (waits < maxWaits(state))
+    return mustWait ? withScan(state, other, { waits: waits + 1 }) : state;
+  return { ...withScan(state, other, null), abandonedScans: state.abandonedScans + 1 };
+}
+
+const MAX_DOUBLINGS = 10;
+
+/** Doubles with each abandoned scan, or long scans with two peers would keep displacing each other. */
+function maxWaits({ abandonedScans }: ReplicaState): number {
+  return LIMITS.keyScanWaits * 2 ** Math.min(abandonedScans, MAX_DOUBLINGS);
 }
 
 /** The peer with which a key scan is in progress, if any. */

@@ -87,7 +87,7 @@ export const LIMITS = {
   urgentLookahead: 4,
   /** Local records that are compared with one range of a key scan. */
   keyScanRows: 10_000,
-  /** Deltas from other peers that wait for one key scan before it is abandoned. */
+  /** Deltas from other peers that wait for a first key scan before it is abandoned. */
   keyScanWaits: 64,
   /** Origins in one batch of the scrub. */
   scrubOrigins: 100,
