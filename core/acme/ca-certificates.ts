@@ -5,6 +5,7 @@
 import { type CaPolicy, caById, defaultCa, issuingCa, type Policy } from '../contract/policy.ts';
 import { assert } from '../lib/assert.ts';
 import { fromBase64 } from '../lib/bytes.ts';
+import { scanPem } from '../lib/pem.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { problem } from '../web/problem.ts';
 import type { Call } from './request.ts';
@@ -83,8 +84,7 @@ function current(body: string | Uint8Array, contentType: string): Outcome {
   return answer(200, { body, contentType, headers: { 'Cache-Control': 'no-cache' } });
 }
 
-/** The base64 of each PEM block. The input is this program's own output. */
+/** The base64 of each PEM block. */
 function certificatesIn(pem: string): readonly string[] {
-  const blocks = pem.matchAll(/-----BEGIN CERTIFICATE-----([^-]+)-----END CERTIFICATE-----/g);
-  return [...blocks].map(([, body]) => body!.replaceAll('\n', ''));
+  return scanPem(pem).sections.map(({ base64 }) => base64);
 }

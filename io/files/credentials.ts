@@ -5,10 +5,11 @@
 
 import { X509Certificate } from 'node:crypto';
 import { equalBytes } from '../../core/lib/bytes.ts';
+import { scanPem } from '../../core/lib/pem.ts';
 import { shellWord } from '../printable.ts';
 import { type DerKind, type Known, knownDer, valuesIn } from './der-kind.ts';
 import { decodeText, FileError, readFileBytes } from './operator-file.ts';
-import { cutBlockIn, fromPem, type PemBlock, toPem } from './pem.ts';
+import { fromPem, type PemBlock, toPem } from './pem.ts';
 
 type Wanted = 'certificate' | 'private key';
 
@@ -129,7 +130,7 @@ function contentsOf(file: string): { text: string; items: readonly Item[]; isPem
       'copy the file again',
     );
   }
-  const cut = cutBlockIn(text);
+  const cut = scanPem(text).truncated;
   if (cut !== undefined) {
     throw new FileError(file, `its PEM block "${cut}" is truncated`, 'copy the whole file again');
   }

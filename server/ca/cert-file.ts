@@ -3,12 +3,11 @@
 
 import { existsSync } from 'node:fs';
 import { errorCode } from '../../core/lib/errors.ts';
+import { scanPem } from '../../core/lib/pem.ts';
 import { knownDer, valuesIn } from '../../io/files/der-kind.ts';
 import { decodeText, readFileBytes } from '../../io/files/operator-file.ts';
 import { CaError } from './config.ts';
 import { dropPending, replaceFile, settle, writePending } from './durable-files.ts';
-
-const KEY_BLOCK = /-----BEGIN ([A-Z0-9 ]*PRIVATE KEY)-----[\s\S]*?-----END \1-----/g;
 
 /** Replaces the certificates and CRLs in a file, or creates it. Throws CaError with `remedy`. */
 export function saveCertificates(path: string, pem: string, remedy: string): void {
@@ -16,7 +15,9 @@ export function saveCertificates(path: string, pem: string, remedy: string): voi
     if (!existsSync(path)) return createFile(path, pem, 0o644);
     const bytes = readFileBytes(path);
     const text = decodeText(bytes) ?? Buffer.from(bytes).toString('latin1');
-    const keys = text.match(KEY_BLOCK) ?? [];
+    const keys = scanPem(text)
+      .sections.filter(({ label }) => label.endsWith('PRIVATE KEY'))
+      .map(({ start, end }) => text.slice(start, end));
     if (keys.length === 0 && hasKey(path)) throw new Error('it also has a key in DER format');
     replaceFile(path, [...keys, pem].join('\n'));
   });

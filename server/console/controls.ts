@@ -1,6 +1,7 @@
 // Form fields, dialogs, and the buttons that copy and download.
 // Invariant: a control's behaviour is declared in its attributes, which script/main.ts reads.
 
+import { scanPem } from '../../core/lib/pem.ts';
 import { type Html, html } from '../welcome/html.ts';
 import { pemText } from './format.ts';
 
@@ -58,7 +59,7 @@ export function pemLink(text: string, file: string, pem: string): Html {
 
 /** Copy and download buttons for one certificate. `name` is the file name without its extension. */
 export function certificateButtons(pem: string, name: string): Html {
-  const der = pemText(pem).replace(/-----[A-Z ]+-----|\s/g, '');
+  const der = scanPem(pemText(pem)).sections[0]?.base64 ?? '';
   return html`<button type="button" data-copy="${pemText(pem)}">Copy PEM</button>
 ${pemLink('Download PEM', `${name}.pem`, pem)}
 ${downloadLink('Download DER', `${name}.der`, der)}`;

@@ -2,6 +2,7 @@
 // Invariant: where a password is configured, a key is never written unencrypted.
 
 import { createPrivateKey } from 'node:crypto';
+import { scanPem } from '../../core/lib/pem.ts';
 import { decryptWithPassword, encryptWithPassword } from '../../io/crypto/pbes2.ts';
 import { readAnyPrivateKey } from '../../io/files/credentials.ts';
 import { knownDer, valuesIn } from '../../io/files/der-kind.ts';
@@ -14,8 +15,7 @@ import { about } from './about.ts';
 import { type KeyAccess, passwordFileOf, readPassword, SET_PASSWORD } from './password.ts';
 
 const ENCRYPTED = 'ENCRYPTED PRIVATE KEY';
-/** A block with headers is encrypted in the legacy format. */
-const PLAIN_BLOCK = /-----BEGIN ((?:EC |RSA )?PRIVATE KEY)-----[^:]*?-----END \1-----\s*/g;
+const PLAIN = ['PRIVATE KEY', 'EC PRIVATE KEY', 'RSA PRIVATE KEY'];
 
 export const WRONG_PASSWORD = 'cannot be decrypted with the password in';
 
@@ -54,7 +54,15 @@ export function encryptedKeyText(content: string, access: KeyAccess): string {
   };
   const ofDer = pemOfKey(Buffer.from(content, 'latin1'));
   if (ofDer !== undefined) return encrypt(ofDer) ?? content;
-  return content.replace(PLAIN_BLOCK, (block) => encrypt(block) ?? block);
+  let [result, rest] = ['', content];
+  for (const { label, start, end, encrypted } of scanPem(content).sections) {
+    const isPlain = PLAIN.includes(label) && !encrypted;
+    const block = isPlain ? encrypt(content.slice(start, end)) : undefined;
+    if (block === undefined) continue;
+    result += content.slice(content.length - rest.length, start) + block;
+    rest = content.slice(end).trimStart();
+  }
+  return result + rest;
 }
 
 /** Undefined unless the bytes are just a private key in DER. */

@@ -15,6 +15,7 @@ import {
 import { bytesToIp, canonicalIp } from '../../core/contract/ip-address.ts';
 import { fromBase64 } from '../../core/lib/bytes.ts';
 import type { Reading } from '../../core/lib/json.ts';
+import { scanPem } from '../../core/lib/pem.ts';
 import { contextTag, TAG } from '../../io/crypto/der.ts';
 import {
   childrenOf,
@@ -26,7 +27,7 @@ import {
 } from '../../io/crypto/der-reader.ts';
 import { knownDer } from '../../io/files/der-kind.ts';
 import { decodeText } from '../../io/files/operator-file.ts';
-import { cutBlockIn, fromPem } from '../../io/files/pem.ts';
+import { fromPem } from '../../io/files/pem.ts';
 import { type Csr, extensionRequestOf, MAX_CSR_BYTES, provenKey, splitCsr } from './csr.ts';
 import { findExtension, GENERAL_NAME_TYPES, readExtensions } from './extension-reader.ts';
 import { GENERAL_NAME } from './extensions.ts';
@@ -112,7 +113,7 @@ function csrIn(bytes: Uint8Array, depth: number): Uint8Array {
   if (requests.length === 1) return csrIn(requests[0]!.der, 0);
   const other = binary ?? kinds.find((kind) => kind !== undefined);
   if (other !== undefined) refuse(`expected a CSR, but found this instead: ${other}`);
-  if (blocks.length > 0 || cutBlockIn(text) !== undefined) {
+  if (blocks.length > 0 || scanPem(text).truncated !== undefined) {
     refuse('the PEM block is incomplete or corrupted');
   }
   const decoded = depth > 0 ? fromBase64(text.replace(/\s/g, '')) : undefined;
