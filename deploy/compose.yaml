@@ -14,7 +14,7 @@ x-node: &node
     dockerfile: deploy/Containerfile
   image: akamu
   restart: unless-stopped
-  stop_grace_period: 20s
+  stop_grace_period: 45s
   command: ["serve"]
   healthcheck:
     test: ["CMD", "akamu", "ready"]

@@ -4,6 +4,7 @@
 import type { Server } from 'node:http';
 import type { Server as TlsServer } from 'node:https';
 import { hostname } from 'node:os';
+import { LIMITS } from '../core/contract/limits.ts';
 import { caById } from '../core/contract/policy.ts';
 import { sharesAdminPort } from '../io/config/peer-address.ts';
 import { FirstLogin } from './admin/first-login.ts';
@@ -19,7 +20,7 @@ import { caServer } from './http/ca-listener.ts';
 import { clientsBy } from './http/client-address.ts';
 import { admitClients, clientTrust } from './http/client-certificates.ts';
 import { createServer, edge } from './http/http.ts';
-import { drain } from './http/listen.ts';
+import { drain, endKeepAlive } from './http/listen.ts';
 import { type Listeners, openListeners } from './http/listeners.ts';
 import { withLog } from './http/log-route.ts';
 import { exposition, observeRequests } from './http/meter.ts';
@@ -34,8 +35,10 @@ import { isWithdrawn } from './node/own-revocation.ts';
 import type { ServerNode } from './serve-node.ts';
 import { withStartPage } from './welcome/start-page.ts';
 
-/** How long requests in flight may take once the server is told to stop. */
+/** How long requests in flight may take once their listener has closed. */
 const DRAIN_MS = 5_000;
+/** A finalize request also waits for its certificate. */
+const ACME_DRAIN_MS = DRAIN_MS + LIMITS.finalizeWaitMs;
 
 type Routes = ReturnType<typeof withLog>;
 
@@ -82,11 +85,18 @@ export class NodeListeners {
     this.#adminTls.close();
   }
 
+  /** Fails `/readyz` and ends keep-alive, so that clients move to other nodes. Serving goes on. */
+  announceStop(): void {
+    this.#node.engine.announceStop();
+    endKeepAlive(this.servers.acme);
+    endKeepAlive(this.servers.ca);
+  }
+
   /** Drains the listeners. Those that peers use go last: peers call back for the final writes. */
   async close(): Promise<void> {
     const { engine, log } = this.#node;
     const { acme, ca, admin, gossip } = this.servers;
-    await Promise.all([engine.leave(), drain(acme, DRAIN_MS), drain(ca, DRAIN_MS)]);
+    await Promise.all([engine.leave(), drain(acme, ACME_DRAIN_MS), drain(ca, DRAIN_MS)]);
     for (const peer of await engine.leave()) {
       log.warn('gossip', "peer may be missing this node's latest writes", { peer });
     }

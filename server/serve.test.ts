@@ -248,6 +248,24 @@ test('a reload brings peers to a node that had none, and calls them', async () =
   );
 });
 
+test('a stopping node fails /readyz but keeps serving, until a second signal', async () => {
+  const end = async (child: ChildProcess, log: () => string): Promise<void> => {
+    await until(() => log().includes('node: listening'), log);
+    const origin = `http://${/acme="(.*?)"/.exec(log())![1]}`;
+    assert.is((await fetch(`${origin}/readyz`)).status, 200);
+    child.kill('SIGTERM');
+    await until(() => log().includes('shutdown delay'), log);
+    const ready = await fetch(`${origin}/readyz`);
+    assert.equal([ready.status, await ready.text()], [503, 'not ready: stopping\n']);
+    const { status, headers } = await fetch(`${origin}/acme/new-nonce`);
+    assert.equal([status, headers.get('connection')], [204, 'close']);
+    const stopped = exitOf(child);
+    child.kill('SIGTERM');
+    assert.is(await stopped, 0);
+  };
+  await withServer('127.0.0.1:0', end, `${ADMIN}[server]\nshutdown_delay_secs = 300\n`);
+});
+
 const WITH_CA_LISTENER = `ca_listen_addr = "127.0.0.1:0"\n${ADMIN}`;
 
 /** Tests that leave the server running share one. */

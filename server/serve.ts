@@ -5,7 +5,7 @@ import { setFlagsFromString } from 'node:v8';
 import type { Config, LoadResult } from '../io/config/index.ts';
 import type { Log } from '../io/log.ts';
 import { thisMachine } from './host/machine.ts';
-import type { Signals } from './host/signals.ts';
+import { type Signals, sleepUntilSignal } from './host/signals.ts';
 import { requireFree } from './http/listeners.ts';
 import { watchShortage } from './http/shortage.ts';
 import { awaitStore, logSqliteDriver } from './node/store.ts';
@@ -91,4 +91,15 @@ async function listenUntilStopped(
   });
   report({ kind: 'node-stopping', signal: await stopped });
   serviceManager.stopping();
+  await serveUntilRebalanced(node, listeners);
+}
+
+/** Gives the load balancer time to notice the stop. A node that is not ready has no use for it. */
+async function serveUntilRebalanced(node: ServerNode, listeners: NodeListeners): Promise<void> {
+  const secs = node.live.current.server.shutdownDelaySecs;
+  if (secs === 0 || node.engine.fault !== undefined) return;
+  listeners.announceStop();
+  const delay = sleepUntilSignal(secs * 1000);
+  node.log.info('node', 'serving until the shutdown delay ends; signal again to skip it', { secs });
+  await delay;
 }

@@ -12,13 +12,15 @@ import {
   DESTINATIONS,
   type GossipConfig,
   type OutboundConfig,
+  type ServerConfig,
 } from './setting/config.ts';
 import { keyFolder } from './setting/token-uri.ts';
 
 /** A configuration in which settings with a derived default may still be absent. */
-export interface Draft extends Omit<Config, 'database' | 'ca' | 'outbound' | 'gossip'> {
+export interface Draft extends Omit<Config, 'database' | 'ca' | 'server' | 'outbound' | 'gossip'> {
   readonly database: Partly<DatabaseConfig, 'maxConnections'>;
   readonly ca: readonly CaDraft[];
+  readonly server: Partly<ServerConfig, 'shutdownDelaySecs'>;
   readonly outbound: Partly<OutboundConfig, 'clientCertFor'>;
   readonly gossip: Partly<GossipConfig, 'clockSkewToleranceSecs'> | undefined;
 }
@@ -27,9 +29,10 @@ type CaDraft = Partly<CaConfig, 'isDefault' | 'rootKeyFile' | 'rootCertFile' | '
 type Partly<T, K extends keyof T> = Omit<T, K> & { readonly [P in K]: T[P] | undefined };
 
 const SERVER_DATABASE_CONNECTIONS = 10;
+const CLUSTER_SHUTDOWN_DELAY_SECS = 5;
 
 export function completeConfig(draft: Draft): Config {
-  const { database, outbound, gossip } = draft;
+  const { database, server, outbound, gossip } = draft;
   // RFC 5425 §4.2.1 expects a syslog sender to have a certificate.
   const clientCertFor = outbound.certFile === undefined ? (['syslog'] as const) : DESTINATIONS;
   return {
@@ -39,6 +42,10 @@ export function completeConfig(draft: Draft): Config {
       maxConnections: database.maxConnections ?? defaultConnections(database.url),
     },
     ca: draft.ca.map((ca) => completeCa(ca, draft)),
+    server: {
+      ...server,
+      shutdownDelaySecs: server.shutdownDelaySecs ?? (gossip ? CLUSTER_SHUTDOWN_DELAY_SECS : 0),
+    },
     outbound: { ...outbound, clientCertFor: outbound.clientCertFor ?? clientCertFor },
     gossip: gossip && {
       ...gossip,

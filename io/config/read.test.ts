@@ -219,6 +219,9 @@ test('a derived default follows its setting and yields to what is written', () =
   assert.is(configOf('[ca]\nroot_cert_file = "r"\n').ca[0]?.rootCertFile, 'r');
   assert.is(configOf('').database.maxConnections, 1);
   assert.is(configOf('[database]\nurl = "postgres://h/d"\n').database.maxConnections, 10);
+  const delayOf = (text: string) => configOf(text).server.shutdownDelaySecs;
+  const delays = ['', '[gossip]', '[gossip]\n[server]\nshutdown_delay_secs = 0'].map(delayOf);
+  assert.equal(delays, [0, 5, 0]);
   const text = '[server]\ncaa_identities = ["a.example"]\n';
   assert.equal(configOf(text).ca[0]?.caaIdentities, ['a.example']);
   assert.equal(configOf(`${text}[ca]\ncaa_identities = []\n`).ca[0]?.caaIdentities, []);

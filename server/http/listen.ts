@@ -59,11 +59,7 @@ export function drain(server: Server, graceMs: number): Promise<void> {
   return new Promise((resolve) => {
     const timer = setTimeout(() => server.closeAllConnections(), graceMs);
     const sweeper = setInterval(() => server.closeIdleConnections(), IDLE_CHECK_MS);
-    const makeLast = (reply: ServerResponse): void => {
-      reply.shouldKeepAlive = false;
-    };
-    underWay.get(server)?.members().forEach(makeLast);
-    server.prependListener('request', (_, reply: ServerResponse) => makeLast(reply));
+    endKeepAlive(server);
     server.close(() => {
       clearTimeout(timer);
       clearInterval(sweeper);
@@ -73,7 +69,16 @@ export function drain(server: Server, graceMs: number): Promise<void> {
   });
 }
 
-/** Tracks in-flight responses for `drain`. */
+/** From now on, every response closes its connection, so the client's next request is rebalanced. */
+export function endKeepAlive(server: Server): void {
+  const makeLast = (reply: ServerResponse): void => {
+    reply.shouldKeepAlive = false;
+  };
+  underWay.get(server)?.members().forEach(makeLast);
+  server.prependListener('request', (_, reply: ServerResponse) => makeLast(reply));
+}
+
+/** Tracks in-flight responses for `endKeepAlive`. */
 function follow(server: Server): void {
   const replies = new InFlight<ServerResponse>();
   underWay.set(server, replies);

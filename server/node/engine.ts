@@ -117,6 +117,7 @@ export class Engine {
   readonly #options: EngineOptions;
   #policy: Policy;
   #running: Running | undefined;
+  #isStopping = false;
   #closed = false;
   readonly #handover = new Handover();
   /** The server's own certificates that are not in the database yet. */
@@ -155,7 +156,7 @@ export class Engine {
   /** Undefined when the node is ready, else why it is not. */
   get fault(): string | undefined {
     if (this.#running === undefined) return this.#fault;
-    if (this.#handover.hasBegun) return 'stopping';
+    if (this.#isStopping) return 'stopping';
     return this.#clockFault ?? this.#running.node.unready ?? this.#tokens.outage?.fault;
   }
 
@@ -254,11 +255,17 @@ export class Engine {
     this.#running?.driver.submit({ kind: 'configure', policy: current, peers });
   }
 
+  /** Reports the node as not ready, although it still serves. */
+  announceStop(): void {
+    this.#isStopping = true;
+  }
+
   /**
    * Hands work and records to peers before stopping, and waits for forwarded requests to end. A
    * second call hands over their writes too. Returns the URLs of the peers that are still behind.
    */
   async leave(): Promise<readonly string[]> {
+    this.announceStop();
     const forwarded = this.#handover.begin();
     const result = await this.#running?.driver.command({ kind: 'leave' });
     await forwarded;

@@ -17,6 +17,7 @@ export const LIVE_SERVER = [
   'orderExpirySecs',
   'authzExpirySecs',
   'keepAliveSecs',
+  'shutdownDelaySecs',
   'validationRetrySecs',
   'challengeTypes',
   'allowSubdomainAuth',

@@ -113,6 +113,7 @@ export interface ServerConfig {
   readonly authzExpirySecs: number;
   readonly maxBodyBytes: number;
   readonly keepAliveSecs: number;
+  readonly shutdownDelaySecs: number;
   readonly validationRetrySecs: number;
   readonly challengeTypes: readonly ChallengeType[];
   readonly allowSubdomainAuth: boolean;

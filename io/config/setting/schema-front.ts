@@ -52,6 +52,18 @@ export const SERVER: Keys<ServerConfig> = {
       "Set it higher than your load balancer's idle timeout (600 seconds on Google Cloud), " +
       'or clients may see 502 errors.',
   },
+  shutdown_delay_secs: {
+    type: 'integer',
+    unit: 'seconds',
+    min: 0,
+    max: 300,
+    derived: '5 in a cluster, 0 in single-node mode',
+    example: 5,
+    doc: 'After a stop signal, fail /readyz but keep serving for this long.',
+    breaks:
+      'If your load balancer needs longer to notice, clients see errors during a restart. If you ' +
+      'raise it, raise the stop timeout of the service or container by as much.',
+  },
   validation_retry_secs: {
     type: 'integer',
     unit: 'seconds',

@@ -30,7 +30,7 @@ const SCOPES: Table = {
       website_url caa_identities ari_retry_after_secs ari_explanation_url`,
     perNode: `keep_alive_secs dns_resolver_addr validation_proxy validation_proxy_bypass
       audit_log_file audit_syslog trusted_proxies
-      cluster_secret_file`,
+      cluster_secret_file shutdown_delay_secs`,
   },
   admin: {
     perNode: `listen_addr bootstrap_operator_name bootstrap_operator_cert_file
