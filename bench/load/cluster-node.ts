@@ -178,7 +178,7 @@ export class ClusterNode {
       `dns_resolver_addr = "127.0.0.1:${names.port}"`,
       `http_validation_port = ${responder.port}`,
       'http_validation_allow_private_ips = true',
-      'shutdown_delay_secs = 0',
+      ...(this.#options.build === undefined ? ['shutdown_delay_secs = 0'] : []),
       '[admin]',
       `listen_addr = "${this.adminUrl.slice('http://'.length)}"`,
       '[tls]',

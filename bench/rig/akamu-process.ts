@@ -251,6 +251,7 @@ function configuration(options: AkamuOptions, { listen, adminPort, baseUrl }: Ad
     ...(validationRetrySecs === undefined
       ? []
       : [`validation_retry_secs = ${validationRetrySecs}`]),
+    ...(options.program === undefined ? ['shutdown_delay_secs = 0'] : []),
     ...(options.serverMore === undefined ? [] : [options.serverMore]),
     `external_account_required = ${eabKeys !== undefined}`,
     ...(options.recordDir === undefined
