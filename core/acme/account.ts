@@ -15,6 +15,7 @@ import { toBase64Url } from '../lib/bytes.ts';
 import { toId } from '../lib/id.ts';
 import type { JsonObject } from '../lib/json.ts';
 import { audit } from '../object/audit-trail.ts';
+import { ACCOUNT, KEY } from '../object/kinds.ts';
 import {
   accountKey,
   accountStatus,
@@ -59,8 +60,8 @@ export function newAccount(call: Call): Outcome {
   const eab = bindExternalAccount(call, signed!, id);
   const at = tx.timestamp();
   // Older nodes would derive another ID, so they need this record to find the account by its key.
-  if (ids.length > 1) tx.put('key', key.thumbprint, { account: first(at, id) });
-  tx.create('account', id, {
+  if (ids.length > 1) tx.put(KEY, key.thumbprint, { account: first(at, id) });
+  tx.create(ACCOUNT, id, {
     made: first(at, { createdMs: tx.now.wallMs, ...(client !== undefined && { client }) }),
     status: 'valid',
     key: last(undefined, at, { ...key, jwk: { ...key.jwk } }),
@@ -115,7 +116,7 @@ export function listOrders({ tx, policy, signed, ids, query }: Call): Outcome {
 
 /** Deactivates an account (§7.3.6). */
 export function deactivate(tx: Transaction, account: Draft, who: Actor): void {
-  tx.put('account', account.id, { status: 'deactivated' });
+  tx.put(ACCOUNT, account.id, { status: 'deactivated' });
   audit(tx, { kind: 'account-deactivated', account: account.id, ...who });
 }
 
@@ -206,11 +207,11 @@ function change(tx: Transaction, account: Draft, payload: JsonObject): void {
   const at = tx.timestamp();
   if (optionalMember(payload, 'contact') !== undefined) {
     const contact = last(account.fields['contact'], at, readContacts(payload));
-    tx.put('account', account.id, { contact });
+    tx.put(ACCOUNT, account.id, { contact });
     audit(tx, { kind: 'account-contact-changed', account: account.id });
   }
   if (payload['termsOfServiceAgreed'] === true) {
-    tx.put('account', account.id, { terms: last(account.fields['terms'], at, true) });
+    tx.put(ACCOUNT, account.id, { terms: last(account.fields['terms'], at, true) });
   }
 }
 

@@ -12,6 +12,7 @@ import { first, last } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
 import { fromBase64Url } from '../lib/bytes.ts';
 import { audit } from '../object/audit-trail.ts';
+import { AUTHORIZATION } from '../object/kinds.ts';
 import {
   accountKey,
   authorizationSpec,
@@ -69,13 +70,13 @@ export function takeAttestation(
   if (reading.ok) {
     const { spkiHash, format } = reading.value;
     const validated = first(at, { type: TYPE, atMs: tx.now.wallMs, format, spkiHash });
-    tx.put('authorization', authorization.id, { [TYPE]: 'valid', status: 'valid', validated });
+    tx.put(AUTHORIZATION, authorization.id, { [TYPE]: 'valid', status: 'valid', validated });
     audit(tx, { kind: 'attestation-accepted', ...facts, format });
     return;
   }
   const refusal = errorObject('badAttestationStatement', reading.reason);
   const error = last(authorization.fields['error'], at, refusal);
-  tx.put('authorization', authorization.id, { ...challengeFailure(authorization, TYPE), error });
+  tx.put(AUTHORIZATION, authorization.id, { ...challengeFailure(authorization, TYPE), error });
   audit(tx, { kind: 'attestation-rejected', ...facts, detail: reading.reason });
 }
 

@@ -21,6 +21,7 @@ import type { JsonObject } from '../lib/json.ts';
 import { formatTime } from '../lib/time.ts';
 import { audit } from '../object/audit-trail.ts';
 import { newObjectId } from '../object/creator.ts';
+import { AUTHORIZATION } from '../object/kinds.ts';
 import {
   type AuthorizationSpec,
   activeChallenge,
@@ -196,7 +197,7 @@ export function createAuthorization(
     challenges: isGranted ? [] : challengesFor(policy, identifier, subdomains),
   };
   const status = isGranted ? 'valid' : 'pending';
-  tx.create('authorization', id, { made: first(tx.timestamp(), made), status });
+  tx.create(AUTHORIZATION, id, { made: first(tx.timestamp(), made), status });
   return id;
 }
 
@@ -333,5 +334,5 @@ function deactivate(tx: Transaction, authorization: Draft, payload: JsonObject):
   if (current !== 'pending' && current !== 'valid') {
     throw problem('malformed', `cannot deactivate an authorization that is ${current}`);
   }
-  tx.put('authorization', authorization.id, { status });
+  tx.put(AUTHORIZATION, authorization.id, { status });
 }

@@ -10,6 +10,7 @@ import type { Draft } from '../crdt/record.ts';
 import type { Json, JsonObject } from '../lib/json.ts';
 import { CLOCK_GRACE_MS, formatTime, lasting } from '../lib/time.ts';
 import { type AutoRenewal, overlapMs } from '../object/auto-renewal.ts';
+import { ORDER } from '../object/kinds.ts';
 import { certificateSpec, orderSpec, storedStatus } from '../object/records.ts';
 import { optionalBoolean, optionalMember, optionalTime } from '../web/member.ts';
 import { type Problem, problem } from '../web/problem.ts';
@@ -115,7 +116,7 @@ export function canceledMsOf({ fields }: Pick<Draft, 'fields'>): number | undefi
 
 /** Cancels an order: no more of its certificates are issued or served. */
 export function cancel(tx: Transaction, { id }: Draft): void {
-  tx.put('order', id, { canceled: first(tx.timestamp(), { atMs: tx.now.wallMs }) });
+  tx.put(ORDER, id, { canceled: first(tx.timestamp(), { atMs: tx.now.wallMs }) });
 }
 
 /** Cancels the STAR order, if any, of a certificate that an operator has revoked. */

@@ -13,6 +13,7 @@ import type { Json } from '../lib/json.ts';
 import { pemBlock } from '../lib/pem.ts';
 import { audit } from '../object/audit-trail.ts';
 import { certificatePath } from '../object/creator.ts';
+import { CERTIFICATE } from '../object/kinds.ts';
 import {
   type CertificateSpec,
   certificateSpec,
@@ -90,7 +91,7 @@ export function revoke(tx: Transaction, certificate: Draft, reason: number, who:
   if (!isNew && (!isCompromise || isCompromised(certificate))) return false;
   if (isNew) {
     const revocation = first(tx.timestamp(), { atMs: tx.now.wallMs, reason });
-    tx.put('certificate', certificate.id, { status: 'revoked', revocation });
+    tx.put(CERTIFICATE, certificate.id, { status: 'revoked', revocation });
   }
   if (isCompromise) reportCompromise(tx, certificate);
   const why = reasonName(reason)!;
@@ -107,7 +108,7 @@ export function storeWithoutOrder(
 ): string {
   const identifiers = names.map(({ type, value }) => ({ type, value }));
   const made = { ...about, identifiers, ...issued };
-  tx.put('certificate', serial, { made: first(tx.timestamp(), made), status: 'valid' });
+  tx.put(CERTIFICATE, serial, { made: first(tx.timestamp(), made), status: 'valid' });
   return names.map(({ value }) => value).join(',');
 }
 

@@ -13,6 +13,7 @@ import {
 } from '../contract/validation.ts';
 import { first, last } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
+import { AUTHORIZATION } from '../object/kinds.ts';
 import {
   accountKey,
   activeChallenge,
@@ -85,7 +86,7 @@ export function concludeValidation(
     name: authorizationSpec(authorization).identifier.value,
   };
   if (result.ok && type === 'email-reply-00') {
-    tx.put('authorization', id, { mail: 'sent' });
+    tx.put(AUTHORIZATION, id, { mail: 'sent' });
     tx.log('debug', 'acme', 'challenge email sent', facts);
     return;
   }
@@ -98,7 +99,7 @@ export function concludeValidation(
       ...(ca !== undefined && { ca }),
       ...(untilMs < authorizationSpec(authorization).expiresMs && { untilMs }),
     });
-    tx.put('authorization', id, { [type]: 'valid', status: 'valid', validated });
+    tx.put(AUTHORIZATION, id, { [type]: 'valid', status: 'valid', validated });
     tx.log('debug', 'acme', 'validation succeeded', facts);
     return;
   }
@@ -109,12 +110,12 @@ export function concludeValidation(
   const error = last(authorization.fields['error'], at, errorObject(result.problem, detail));
   const why = { ...facts, problem: result.problem, detail };
   if (isLast) {
-    tx.put('authorization', id, { ...challengeFailure(authorization, type), error });
+    tx.put(AUTHORIZATION, id, { ...challengeFailure(authorization, type), error });
     tx.log('info', 'acme', 'validation failed', why);
     return;
   }
   // Renew the lease, or another node would take over while this one waits to retry.
-  tx.put('authorization', id, { error, ...renewed(tx, authorization, at) });
+  tx.put(AUTHORIZATION, id, { error, ...renewed(tx, authorization, at) });
   tx.emit({ kind: 'validate', authorization: id, request: { ...attempt, afterMs } });
   tx.log('debug', 'acme', 'validation failed; retrying', why);
 }
@@ -179,7 +180,7 @@ function start(call: Call, authorization: Draft, account: Draft, type: OfferedTy
     throw problem('unauthorized', `this CA no longer accepts ${type}; create a new order`);
   }
   const owner = claimed(tx, authorization);
-  tx.put('authorization', authorization.id, {
+  tx.put(AUTHORIZATION, authorization.id, {
     [type]: 'processing',
     ...(above !== undefined && { above: first(tx.timestamp(), above) }),
     ...owner,

@@ -7,6 +7,7 @@ import type { Transaction } from '../contract/akamu.ts';
 import { first } from '../crdt/lattice.ts';
 import type { Draft, RecordKey } from '../crdt/record.ts';
 import type { Json } from '../lib/json.ts';
+import { CERTIFICATE, COMPROMISED_KEY } from '../object/kinds.ts';
 import { certificateSpec, registerMember } from '../object/records.ts';
 import { REVOCATION_REASONS } from '../object/revocation-reason.ts';
 
@@ -25,10 +26,11 @@ export function compromiseRefusal(tx: Transaction, spkiHash: string): string | u
 
 /** Records that a certificate's key is compromised. */
 export function reportCompromise(tx: Transaction, certificate: Draft): void {
-  const { kind, id } = compromiseOf(certificateSpec(certificate).spkiHash);
+  const { spkiHash } = certificateSpec(certificate);
   const report = first(tx.timestamp(), { atMs: tx.now.wallMs, serial: certificate.id });
-  tx.put('certificate', certificate.id, { compromise: report });
-  if (tx.get(kind, id) === undefined) tx.put(kind, id, { made: report });
+  tx.put(CERTIFICATE, certificate.id, { compromise: report });
+  if (compromiseRefusal(tx, spkiHash) === undefined)
+    tx.put(COMPROMISED_KEY, spkiHash, { made: report });
 }
 
 /** Does the same for certificates that an older version revoked for key compromise. */

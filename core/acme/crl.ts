@@ -17,6 +17,7 @@ import type { CaPolicy } from '../contract/policy.ts';
 import { toBase64Url } from '../lib/bytes.ts';
 import { CRL_LABEL, pemBlock } from '../lib/pem.ts';
 import { CLOCK_GRACE_MS } from '../lib/time.ts';
+import { CRL } from '../object/kinds.ts';
 import { slot } from '../runtime/context.ts';
 import type { Memory } from '../runtime/transaction.ts';
 import { answer, type Outcome, waitFor } from '../web/answer.ts';
@@ -123,18 +124,19 @@ export function abandonList(
 }
 
 function order(tx: Transaction, ca: CaPolicy, lists: CrlCache): void {
-  const { number: before, shown: stored } = tx.get('crl', ca.id)?.fields ?? {};
+  const record = tx.get('crl', ca.id) ?? { fields: {} };
+  const before = CRL.read(record, 'number');
   const last = lists.current(ca.id);
-  const shown = last === undefined ? stored : last.thisUpdateMs;
+  const shown = last === undefined ? CRL.read(record, 'shown') : last.thisUpdateMs;
   // Using Unix seconds keeps numbers increasing even if the database is lost.
-  const next = Math.max(Number(before ?? 0) + 1, Math.floor(tx.now.wallMs / 1000));
+  const next = Math.max((before ?? 0) + 1, Math.floor(tx.now.wallMs / 1000));
   const number = Math.min(next, Number.MAX_SAFE_INTEGER);
   const nowMs = tx.now.wallMs;
   const thisUpdateMs = nowMs - CLOCK_GRACE_MS;
   // A CRL does not outlast its issuer's certificate, unless that has already expired.
   const leftMs = ca.validUntilMs - nowMs;
   const lifetimeMs = leftMs > 0 ? Math.min(ca.crlNextUpdateMs, leftMs) : ca.crlNextUpdateMs;
-  tx.put('crl', ca.id, { number, ...(shown !== undefined && { shown }) });
+  tx.put(CRL, ca.id, { number, ...(shown !== undefined && { shown }) });
   lists.begin(ca.id, {
     number,
     thisUpdateMs,
@@ -147,7 +149,7 @@ function order(tx: Transaction, ca: CaPolicy, lists: CrlCache): void {
     number,
     tag: tagOf(tx),
     // Older versions did not store this, but their CRL numbers are Unix seconds.
-    shownMs: Number(shown ?? Number(before ?? 0) * 1000),
+    shownMs: shown ?? (before ?? 0) * 1000,
     thisUpdateMs,
     nextUpdateMs: nowMs + lifetimeMs,
   });

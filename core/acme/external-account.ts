@@ -17,6 +17,7 @@ import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Policy } from '../contract/policy.ts';
 import type { KeyFacts } from '../contract/primitives.ts';
+import type { Patch } from '../crdt/kind.ts';
 import { first, last, valueOf } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
 import { fromBase64Url, toBase64Url } from '../lib/bytes.ts';
@@ -29,7 +30,7 @@ import {
   REMOVED,
   relisted,
 } from '../object/eab-listing.ts';
-import { type EabPolicy, eabPolicyOf } from '../object/kinds.ts';
+import { EAB, type EabPolicy, eabPolicyOf } from '../object/kinds.ts';
 import { externalKeyId, registerMember, storedStatus } from '../object/records.ts';
 import type { Page } from '../runtime/module.ts';
 import { parseExternalAccountBinding, verifyExternalAccountBinding } from '../web/jws.ts';
@@ -88,18 +89,18 @@ export function bindExternalAccount(
     ...(grants && !isListed && { grants }),
     ...(profile !== undefined && { profile }),
   };
-  const made = record?.fields['made'] ?? first(tx.timestamp(), { createdMs: tx.now.wallMs });
+  const made = creation(tx, record);
   if (record !== undefined && isForMany(record)) return { ...bound, isShared: true };
   if (policy.sharedEabKeys?.has(inner.kid)) {
-    tx.put('eab', id, { made, status: 'active' });
+    tx.put(EAB, id, { ...made, status: 'active' });
     return { ...bound, isShared: true };
   }
   const user = record && registerMember(record, 'used', 'account');
   if (user !== undefined && user !== account) {
     throw problem('unauthorized', 'the EAB key has already been used; ask for a new one');
   }
-  const used = record?.fields['used'] ?? first(tx.timestamp(), { account });
-  tx.put('eab', id, { made, status: 'active', used });
+  const use = user === undefined && { used: first(tx.timestamp(), { account }) };
+  tx.put(EAB, id, { ...made, status: 'active', ...use });
   return bound;
 }
 
@@ -130,7 +131,7 @@ export function createKey(
     ...(profile !== undefined && { profile }),
   };
   const sealed = toBase64Url(tx.primitives.seal(contextOf(id), content));
-  tx.put('eab', id, { made: first(at, made), status: 'active', secret: first(at, sealed) });
+  tx.put(EAB, id, { made: first(at, made), status: 'active', secret: first(at, sealed) });
   audit(tx, { kind: 'eab-created', kid, grants: grants?.join(','), profile, by });
   return true;
 }
@@ -153,8 +154,8 @@ export function revokeKey(tx: Transaction, kid: string, by: string): KeyRevocati
   if (record === undefined && !tx.policy.eabKeys.has(kid)) return undefined;
   const usedBy = (record && registerMember(record, 'used', 'account')) ?? null;
   if (record !== undefined && isWithdrawn(record)) return { usedBy, isNew: false };
-  const made = record?.fields['made'] ?? first(tx.timestamp(), { createdMs: tx.now.wallMs });
-  tx.put('eab', id, { made, status: 'revoked' });
+  const made = creation(tx, record);
+  tx.put(EAB, id, { ...made, status: 'revoked' });
   audit(tx, { kind: 'eab-revoked', kid, by });
   return { usedBy, isNew: true };
 }
@@ -183,7 +184,7 @@ export function disableIfRemoved(tx: Transaction, row: Draft): void {
   // The row may be stale, so read the record again.
   const listed = relisted(tx.get('eab', id), node, REMOVED);
   if (listed === undefined) return;
-  tx.put('eab', id, { listed });
+  tx.put(EAB, id, { listed });
   audit(tx, { kind: 'eab-disabled', kid: id });
 }
 
@@ -205,8 +206,8 @@ function publish(tx: Transaction, kid: string, secret: Uint8Array): void {
   const fingerprint = fingerprintOf(tx, id, secret);
   const listed = relisted(record, node, fingerprint);
   if (listed !== undefined) {
-    const made = record?.fields['made'] ?? first(tx.timestamp(), { createdMs: tx.now.wallMs });
-    tx.put('eab', id, { made, status: 'active', listed });
+    const made = creation(tx, record);
+    tx.put(EAB, id, { ...made, status: 'active', listed });
     audit(tx, { kind: 'eab-listed', kid });
   }
   const current = tx.get('eab', id)!;
@@ -222,9 +223,9 @@ function publish(tx: Transaction, kid: string, secret: Uint8Array): void {
   // Nodes that do not list the key get its secret from the record.
   const sealed = toBase64Url(tx.primitives.seal(contextOf(id), secret));
   const { secret: original, replacement } = current.fields;
-  if (original === undefined) tx.put('eab', id, { secret: first(tx.timestamp(), sealed) });
+  if (original === undefined) tx.put(EAB, id, { secret: first(tx.timestamp(), sealed) });
   else if ((listed !== undefined || isAgreed) && valueOf(replacement ?? original) !== sealed) {
-    tx.put('eab', id, { replacement: last(replacement, tx.timestamp(), sealed) });
+    tx.put(EAB, id, { replacement: last(replacement, tx.timestamp(), sealed) });
   }
 }
 
@@ -264,4 +265,10 @@ function isWithdrawn(record: Draft): boolean {
 
 function contextOf(id: string): string {
   return `eab/${id}`;
+}
+
+/** The `made` field of a key from a config file, unless its record has one. */
+function creation(tx: Transaction, record: Draft | undefined): Patch<typeof EAB> {
+  if (record?.fields['made'] !== undefined) return {};
+  return { made: first(tx.timestamp(), { createdMs: tx.now.wallMs }) };
 }

@@ -13,10 +13,11 @@ import {
 } from '../contract/issuance.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Policy } from '../contract/policy.ts';
+import type { Patch, Value } from '../crdt/kind.ts';
 import { type First, first, valueOf } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
-import type { JsonObject } from '../lib/json.ts';
 import { audit } from '../object/audit-trail.ts';
+import { CERTIFICATE, ORDER } from '../object/kinds.ts';
 import {
   accountKey,
   authorizationsOf,
@@ -140,9 +141,9 @@ export function concludeIssuance(
   };
   const made = { ca: caOf(ordered), ...about, identifiers: names, ...issued };
   writeCertificate(tx, serial, { made: first(at, made), status: 'valid' });
-  tx.put('order', id, { certificate: first(at, { serial }), status: 'valid' });
+  tx.put(ORDER, id, { certificate: first(at, { serial }), status: 'valid' });
   if (replaced !== undefined) {
-    tx.put('certificate', replaced, { replaced: first(at, { order: id }) });
+    tx.put(CERTIFICATE, replaced, { replaced: first(at, { order: id }) });
   }
   const label = identifiers.map(({ value }) => value).join(',');
   audit(tx, { kind: 'certificate-issued', serial, order: id, account, names: label });
@@ -162,7 +163,7 @@ function fail(tx: Transaction, { id, fields }: Draft, result: Denial): void {
   // A faulty peer can send an order that is processing and has no CSR.
   const at = (fields['csr'] as First | undefined)?.at ?? tx.timestamp();
   const error = first(at, errorObject(result.problem, result.detail));
-  tx.put('order', id, { error, status: 'invalid' });
+  tx.put(ORDER, id, { error, status: 'invalid' });
   const kind = result.problem === 'serverInternal' ? 'issuance-failed' : 'issuance-denied';
   audit(tx, { kind, order: id, detail: result.detail });
 }
@@ -179,17 +180,26 @@ function leaveToLogNodes(tx: Transaction, policy: Policy, order: Draft): boolean
  * The serial number is a function of order and CSR, so in a cluster another node may have issued
  * the same certificate, and even revoked it: then there is a record to join, which has to be read.
  */
-function writeCertificate(tx: Transaction, serial: string, fields: Draft['fields']): void {
-  if (tx.isSingleNode) tx.create('certificate', serial, fields);
-  else tx.put('certificate', serial, fields);
+function writeCertificate(
+  tx: Transaction,
+  serial: string,
+  fields: Patch<typeof CERTIFICATE>,
+): void {
+  if (tx.isSingleNode) tx.create(CERTIFICATE, serial, fields);
+  else tx.put(CERTIFICATE, serial, fields);
 }
 
-function decide(tx: Transaction, policy: Policy, order: Draft, request: JsonObject): void {
+function decide(
+  tx: Transaction,
+  policy: Policy,
+  order: Draft,
+  request: Value<typeof ORDER, 'csr'>,
+): void {
   // One timestamp for both: if two nodes finalize, the same one wins the CSR and the lease.
   const at = tx.timestamp();
   const isRenewed = orderSpec(order).autoRenewal !== undefined;
   const methods = isRenewed ? { methods: methodsOf(tx, order) } : {};
-  tx.put('order', order.id, {
+  tx.put(ORDER, order.id, {
     csr: first(at, { ...request, atMs: tx.now.wallMs, ...methods }),
     status: 'processing',
     ...claimed(tx, order, at),
@@ -212,7 +222,12 @@ function notReady(status: string): Error {
 }
 
 /** §7.4: the CSR has exactly the order's names, and no account key. Returns what the order stores. */
-function checkCsr(tx: Transaction, account: Draft, order: Draft, csr: string): JsonObject {
+function checkCsr(
+  tx: Transaction,
+  account: Draft,
+  order: Draft,
+  csr: string,
+): Value<typeof ORDER, 'csr'> {
   if (csr.length > LIMITS.csrLength) throw problem('badCSR', 'the CSR is too large');
   const devices = orderSpec(order).identifiers.filter(isDevice);
   const reading = tx.primitives.readCsr(derMember(csr, 'csr'), devices);

@@ -3,6 +3,7 @@
 
 import { first, last } from '../crdt/lattice.ts';
 import { audit } from '../object/audit-trail.ts';
+import { ACCOUNT, KEY } from '../object/kinds.ts';
 import { accountKey } from '../object/records.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { parseInnerKeyChange, parsePayload, verifyJws } from '../web/jws.ts';
@@ -57,9 +58,9 @@ export function changeKey(call: Call): Outcome {
   // A key that the account had before is already bound to it, and that binding is immutable. Write
   // the binding first, so that any node that sees the new key can also look up the account by it.
   if (holder.former === undefined) {
-    tx.put('key', key.thumbprint, { account: first(at, account.id) });
+    tx.put(KEY, key.thumbprint, { account: first(at, account.id) });
   }
-  tx.put('account', account.id, {
+  tx.put(ACCOUNT, account.id, {
     key: last(account.fields['key'], at, { ...key, jwk: { ...key.jwk } }),
     ...(policy.challengeTypes.includes('dns-persist-01') && {
       keys: keysWith(account, old.value.thumbprint),

@@ -14,6 +14,7 @@ import { inclusionProof } from '../issuance-log/proof.ts';
 import { logOf } from '../issuance-log/replica.ts';
 import { orderIn, orderName, placeKey, placeOf } from '../issuance-log/rows.ts';
 import { toBase64 } from '../lib/bytes.ts';
+import { ORDER } from '../object/kinds.ts';
 import { caOf, orderSpec } from '../object/records.ts';
 
 /** An order with the inclusion proof that its certificate needs. */
@@ -49,7 +50,7 @@ export function awaitEntry(tx: Transaction, order: Draft, entry: string): string
   const { kind, id } = placeKey(logReplica.log.policy.id, name);
   const found = tx.get(kind, id);
   if ((order.fields['entry'] as First | undefined)?.at !== at) {
-    tx.put('order', order.id, { entry: first(at, { entry }) });
+    tx.put(ORDER, order.id, { entry: first(at, { entry }) });
   }
   logReplica.log.awaitOrder(name, found && placeOf(found), tx.now.monoMs);
   return undefined;

@@ -12,6 +12,7 @@ import { first, last } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
 import { toBase64Url } from '../lib/bytes.ts';
 import { audit } from '../object/audit-trail.ts';
+import { AUTHORIZATION } from '../object/kinds.ts';
 import {
   type AuthorizationSpec,
   accountKey,
@@ -56,7 +57,7 @@ export function refusalOfAddress(
 export function askByMail({ tx, policy, signed }: Call, id: string): void {
   const authorization = tx.get('authorization', id)!;
   const owner = claimed(tx, authorization);
-  tx.put('authorization', id, { mail: 'processing', ...owner });
+  tx.put(AUTHORIZATION, id, { mail: 'processing', ...owner });
   const request = mailRequest(tx, policy, authorization, signed!.account!);
   tx.emit({ kind: 'validate', authorization: id, request });
 }
@@ -131,7 +132,7 @@ export function takeMailReply(tx: Transaction, reply: MailReplyCommand, by: stri
     return refuse(tx, authorization, 'invalid', 'incorrectResponse', detail);
   }
   const validated = first(tx.timestamp(), { type: TYPE, atMs: tx.now.wallMs });
-  tx.put('authorization', authorization.id, { [TYPE]: 'valid', status: 'valid', validated });
+  tx.put(AUTHORIZATION, authorization.id, { [TYPE]: 'valid', status: 'valid', validated });
   audit(tx, { kind: 'mail-reply-accepted', ...facts, by });
   return judged(true, `${made.identifier.value} is validated`);
 }
@@ -164,7 +165,7 @@ function refuse(
 ) {
   const error = last(authorization.fields['error'], tx.timestamp(), errorObject(problem, detail));
   const state = status === 'invalid' ? challengeFailure(authorization, TYPE) : { [TYPE]: status };
-  tx.put('authorization', authorization.id, { ...state, error });
+  tx.put(AUTHORIZATION, authorization.id, { ...state, error });
   return judged(false, detail);
 }
 

@@ -14,6 +14,7 @@ import type { Json, JsonObject } from '../lib/json.ts';
 import { formatTime, graceOf } from '../lib/time.ts';
 import { audit } from '../object/audit-trail.ts';
 import { certificatePath, newObjectId } from '../object/creator.ts';
+import { CERTIFICATE, ORDER } from '../object/kinds.ts';
 import {
   authorizationEndMs,
   authorizationsOf,
@@ -95,10 +96,10 @@ export function newOrder(call: Call): Outcome {
     ...(grantedBy !== undefined && { grantedBy }),
     ...(replaced && { replaces: replaces!, replaced: replaced.id }),
   };
-  tx.create('order', id, { made: first(at, made), status: 'pending' });
+  tx.create(ORDER, id, { made: first(at, made), status: 'pending' });
   if (replaced !== undefined) {
     const replacing = last(replaced.fields['replacing'], at, { order: id });
-    tx.put('certificate', replaced.id, { replacing });
+    tx.put(CERTIFICATE, replaced.id, { replacing });
   }
   if (grantedBy !== undefined) {
     const names = granted.map(({ value }) => value).join(',');
@@ -286,6 +287,6 @@ function issuerFields(
   return isForMail ? { ca: `${id}:email`, terms: mailTerms(ca) } : { ca: id };
 }
 
-function plain({ type, value }: Identifier): { readonly type: string; readonly value: string } {
+function plain({ type, value }: Identifier): Identifier {
   return { type, value };
 }

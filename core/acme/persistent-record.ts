@@ -12,9 +12,9 @@ import type { Transaction } from '../contract/akamu.ts';
 import { readDnsName } from '../contract/identifier.ts';
 import { issuingCa, type Policy } from '../contract/policy.ts';
 import type { ValidationResult, WantedRecord } from '../contract/validation.ts';
-import { LATTICES, valueOf } from '../crdt/lattice.ts';
+import { unite, valueOf } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
-import type { Json, JsonObject } from '../lib/json.ts';
+import type { JsonObject } from '../lib/json.ts';
 import { formatTime } from '../lib/time.ts';
 import {
   type AuthorizationSpec,
@@ -109,8 +109,8 @@ export function wantedRecord(policy: Policy, authorization: Draft, account: Draf
 }
 
 /** §4.2: records made for an earlier account key stay valid after a key change. */
-export function keysWith(account: Draft, thumbprint: string): Json {
-  return LATTICES.set.join(formerKeys(account), [thumbprint]);
+export function keysWith(account: Draft, thumbprint: string): readonly string[] {
+  return unite(formerKeys(account), [thumbprint]);
 }
 
 /** Rejects a successful result if the account is no longer valid or the record has expired. */

@@ -9,12 +9,12 @@ import type { Transaction } from '../contract/akamu.ts';
 import { issueProblemOf } from '../contract/issuance.ts';
 import { LIMITS } from '../contract/limits.ts';
 import { type CaPolicy, caById, type Policy } from '../contract/policy.ts';
-import { first, valueOf } from '../crdt/lattice.ts';
+import { first } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
-import type { JsonObject } from '../lib/json.ts';
 import { formatHttpDate } from '../lib/time.ts';
 import { audit } from '../object/audit-trail.ts';
 import { indexAt, termOf } from '../object/auto-renewal.ts';
+import { ORDER } from '../object/kinds.ts';
 import {
   accountStatus,
   caOf,
@@ -166,7 +166,7 @@ function renew(
   const { notBeforeMs, notAfterMs } = termOf(order, index);
   const endMs = Math.min(notAfterMs, ca.validUntilMs);
   const at = tx.timestamp();
-  const csr = { ...(valueOf(order.fields['csr']) as JsonObject), atMs: tx.now.wallMs };
+  const csr = { ...ORDER.read(order, 'csr')!, atMs: tx.now.wallMs };
   const one = {
     account,
     identifiers: identifiers.map(({ type, value }) => ({ type, value })),
@@ -184,13 +184,13 @@ function renew(
   };
   const fields = {
     made: first(at, one),
-    status: 'processing',
+    status: 'processing' as const,
     csr: first(at, csr),
     ...claimed(tx, { kind: 'order', id, fields: {} }, at),
   };
   const denial = requestCertificate(tx, policy, { kind: 'order', id, fields });
   if (denial !== undefined) return problemFor(denial);
-  tx.put('order', id, fields);
+  tx.put(ORDER, id, fields);
   tx.mark('a certificate was renewed without being asked');
   return undefined;
 }

@@ -65,7 +65,7 @@ export function addCaFile(
   const isNew = tx.get('ca-file', id) === undefined;
   if (isNew) {
     const made = { ca, atMs: tx.now.wallMs, pem, ...(key !== undefined && { key }) };
-    tx.put('ca-file', id, { made: first(tx.timestamp(), made) });
+    tx.put(CA_FILE, id, { made: first(tx.timestamp(), made) });
     audit(tx, { kind: 'ca-file-added', id: ca, file: id, by });
   }
   return done({ ca, file: id, changed: isNew });

@@ -7,7 +7,7 @@ import { digestFrom } from '../crdt/digest.ts';
 import type { Draft } from '../crdt/record.ts';
 import { compareDay, type ReplicaState, vectorOf } from '../crdt/replica.ts';
 import type { VersionVector } from '../crdt/version-vector.ts';
-import { descriptorIn, type NodeDescriptor, readDescriptor } from '../gossip/descriptor.ts';
+import { descriptorIn, NODE, type NodeDescriptor, readDescriptor } from '../gossip/descriptor.ts';
 import { allGates } from '../gossip/gates.ts';
 import type { Gossip } from '../gossip/gossip.ts';
 import { rejectionOf, storedDescriptor } from '../gossip/handshake.ts';
@@ -155,7 +155,7 @@ export function removeNode(
     return refusal('not_found', 'node not found', 'check the ID with: akamu cluster status');
   }
   if (known.fields['status'] !== 'removed') {
-    tx.put('node', node, { status: 'removed' });
+    tx.put(NODE, node, { status: 'removed' });
     audit(tx, { kind: 'node-removed', node, by });
   }
   const successor = successorOf(membership, known);

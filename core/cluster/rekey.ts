@@ -10,6 +10,7 @@ import { field, kind } from '../crdt/kind.ts';
 import { first } from '../crdt/lattice.ts';
 import { text, time } from '../crdt/shape.ts';
 import type { NodeDescriptor } from '../gossip/descriptor.ts';
+import { NODE } from '../gossip/descriptor.ts';
 import { supports } from '../gossip/gates.ts';
 import { audit } from '../object/audit-trail.ts';
 import { done, type Refusal, refusal } from '../runtime/result.ts';
@@ -63,12 +64,12 @@ export function rekey(
   const { members = new Map(), replaced = new Map() } = tx.node.gossip?.membership ?? {};
   const former: string[] = [...members.keys(), ...replaced.keys()];
   for (const node of former.filter((each) => !nodes.includes(each))) {
-    tx.put('node', node, { status: 'removed' });
+    tx.put(NODE, node, { status: 'removed' });
     audit(tx, { kind: 'node-removed', node, by });
   }
   for (const node of nodes) {
     const sealed = first(tx.timestamp(), shares[node]!);
-    tx.put(SECRET_SHARE.name, shareId(node, fingerprint), { sealed });
+    tx.put(SECRET_SHARE, shareId(node, fingerprint), { sealed });
   }
   audit(tx, { kind: 'secret-rotated', generation, fingerprint, by });
   syncNow(tx);
@@ -80,7 +81,7 @@ export function confirmSecret(tx: Transaction, { fingerprint }: Pick<RekeyComman
   const id = shareId(tx.node.options.node, fingerprint);
   const share = tx.get(SECRET_SHARE.name, id);
   if (share !== undefined && share.fields['confirmed'] === undefined) {
-    tx.put(SECRET_SHARE.name, id, { confirmed: first(tx.timestamp(), tx.now.wallMs) });
+    tx.put(SECRET_SHARE, id, { confirmed: first(tx.timestamp(), tx.now.wallMs) });
     syncNow(tx);
   }
   return done({ fingerprint });

@@ -9,10 +9,10 @@ export type IdentifierType = 'dns' | 'ip' | 'email' | DeviceType;
  * A canonical name: lower-case A-labels, possibly with a leading `*.`, an RFC 5952 address, a mail
  * address, or what a device is called.
  */
-export interface Identifier {
+export type Identifier = {
   readonly type: IdentifierType;
   readonly value: string;
-}
+};
 
 export type IdentifierReading =
   | { readonly ok: true; readonly value: Identifier }

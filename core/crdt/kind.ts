@@ -1,5 +1,5 @@
 // Declares a kind of record. One declaration gives the lattice of each field, the validator for
-// records from peers, and the TypeScript type of each value.
+// its records, and the TypeScript types for reading and writing them.
 // Invariant: a released field never changes its lattice, because stored records and older nodes
 // depend on it. Adding a kind or a field changes no stored record.
 
@@ -8,7 +8,9 @@ import type { Json } from '../lib/json.ts';
 import type { Columns } from './columns.ts';
 import {
   FIELD_BOUNDS,
+  type First,
   LATTICES,
+  type Last,
   type Lattice,
   type Lease,
   UNKNOWN_BOUNDS,
@@ -17,7 +19,10 @@ import {
 import type { Draft, Fields } from './record.ts';
 import type { Shape } from './shape.ts';
 
-export interface Field<T = unknown> {
+/** `T` is the type of the value, and `Stored` that of the form in which it is written. */
+export interface Field<T = unknown, Stored = unknown> {
+  /** Never set: it only carries the type. */
+  readonly written?: Stored;
   readonly lattice: Lattice;
   /** Extracts the value from its stored form. */
   readonly read: (stored: Json) => T;
@@ -31,9 +36,13 @@ export interface Field<T = unknown> {
   readonly retired?: readonly string[];
 }
 
-export interface RankedField<T> extends Field<T> {
+type Ranked<T extends string> = `${string}:${T}`;
+/** The `version` member rules out `last` where `first` is meant. */
+type FirstOnly<T> = First<T> & { readonly version?: never };
+
+export interface RankedField<T extends string> extends Field<T, Ranked<T>> {
   /** The form in which to write a value. */
-  readonly stored: (value: T) => string;
+  readonly stored: (value: T) => Ranked<T>;
 }
 
 type FieldTable = { readonly [name: string]: Field };
@@ -67,8 +76,17 @@ type ValueIn<F> = F extends Field<infer T> ? T : never;
 /** The type of a field's value: `Value<typeof ORDER, 'made'>`. */
 export type Value<K extends Kind, N extends keyof K['fields']> = ValueIn<K['fields'][N]>;
 
-export interface TypedKind<F extends FieldTable, R extends keyof F> extends Kind {
+/** A write of some fields of a kind: `Patch<typeof ORDER>`. */
+export type Patch<K extends Kind> = {
+  readonly [N in keyof K['fields']]?: Exclude<K['fields'][N]['written'], undefined>;
+};
+/** The first write of a record, which must have the required fields. */
+export type Initial<K extends Kind> = Patch<K> &
+  Required<Pick<Patch<K>, NonNullable<K['required']>[number]>>;
+
+export interface TypedKind<F extends FieldTable, R extends keyof F & string> extends Kind {
   readonly fields: F;
+  readonly required?: readonly R[];
   /** The value of a field; undefined if it is not set. */
   read<N extends keyof F & string>(
     record: Pick<Draft, 'fields'>,
@@ -79,15 +97,15 @@ export interface TypedKind<F extends FieldTable, R extends keyof F> extends Kind
 /** The kinds of field. lattice.ts defines how each one merges. */
 export const field = {
   /** A first-writer-wins register. */
-  first: <T = Json>(shape?: Shape<T>) => register(LATTICES.first, shape),
+  first: <T = Json>(shape?: Shape<T>) => register<T, FirstOnly<T>>(LATTICES.first, shape),
   /** A last-writer-wins register. */
-  last: <T = Json>(shape?: Shape<T>) => register(LATTICES.last, shape),
+  last: <T = Json>(shape?: Shape<T>) => register<T, Last<T>>(LATTICES.last, shape),
   /**
    * A status that only moves up in rank (0 to 999). Leave gaps: a later version may add values, and
    * this one reads each of those as the nearest value below it, or else as the lowest.
    */
   ranked: <T extends string>(ranks: { readonly [value in T]: number }): RankedField<T> => {
-    const stored = (value: T): string => `${String(ranks[value]).padStart(3, '0')}:${value}`;
+    const stored = (value: T): Ranked<T> => `${String(ranks[value]).padStart(3, '0')}:${value}`;
     const names = (Object.keys(ranks) as T[]).sort((a, b) => ranks[a] - ranks[b]);
     const values = names.map(stored);
     assert(values.length > 0 && values.every(LATTICES.ranked.validate), 'ranks are 0 to 999');
@@ -99,22 +117,26 @@ export const field = {
   },
   /** A released status, stored without its rank. It only moves towards the last of these values. */
   status: <T extends string>(...values: readonly T[]) =>
-    ({ ...plain<T>(LATTICES.status(values)), values }) as Field<T>,
+    ({ ...plain<T>(LATTICES.status(values)), values }) as Field<T, T>,
   /**
    * A released status that an earlier release does not know. That release keeps the greater text, so `values` must
    * be in alphabetical order. `retired` values rank above them, and are accepted but never written.
    */
-  laterStatus: <T extends string>(values: readonly T[], ...retired: readonly T[]) => {
+  laterStatus: <T extends string, R extends string = never>(
+    values: readonly T[],
+    ...retired: readonly R[]
+  ) => {
     const isSorted = values.every((value, at) => at === 0 || values[at - 1]! < value);
     assert(isSorted, 'older nodes merge this status as text, so its values must be sorted');
     const all = [...values, ...retired];
-    return { ...plain<T>(LATTICES.status(all)), values: all, retired } as Field<T>;
+    return { ...plain<T>(LATTICES.status(all)), values: all, retired } as Field<T | R, T>;
   },
   max: plain<number>(LATTICES.max),
   set: plain<readonly string[]>(LATTICES.set, FIELD_BOUNDS.size),
   lease: plain<Lease>(LATTICES.lease),
   /** A register with the size limit and merge rule that older nodes apply to unknown fields. */
-  opaque: <T = Json>(shape?: Shape<T>) => register(LATTICES.opaque, shape, UNKNOWN_BOUNDS.size),
+  opaque: <T = Json>(shape?: Shape<T>) =>
+    register<T, First<T>>(LATTICES.opaque, shape, UNKNOWN_BOUNDS.size),
 } as const;
 
 /** `born` is the creation dot. It tells a deleted record from a new one once the tombstone is gone. */
@@ -132,14 +154,14 @@ export function kind<F extends FieldTable, R extends keyof F & string = never>(
   return { ...spec, name, fields, read };
 }
 
-function register<T>(
+function register<T, Stored>(
   lattice: Lattice,
   shape?: Shape<T>,
   maxSize: number = FIELD_BOUNDS.size,
-): Field<T> {
+): Field<T, Stored> {
   return { lattice, read: valueOf as (stored: Json) => T, shape, maxSize };
 }
 
-function plain<T>(lattice: Lattice, maxSize = 0): Field<T> {
+function plain<T>(lattice: Lattice, maxSize = 0): Field<T, T> {
   return { lattice, read: (stored) => stored as T, maxSize };
 }

@@ -18,10 +18,10 @@ export interface Lattice {
 }
 
 /** A first-writer-wins register, for values that are decided once. */
-export type First = { readonly at: Timestamp; readonly value: Json };
+export type First<T = Json> = { readonly at: Timestamp; readonly value: T };
 
 /** A last-writer-wins register. Each write has the version that it replaces, plus one. */
-export type Last = { readonly version: number; readonly at: Timestamp; readonly value: Json };
+export type Last<T = Json> = First<T> & { readonly version: number };
 
 /** A claim of ownership. The epoch is the fencing token. */
 export type Lease = {
@@ -93,12 +93,12 @@ export const LATTICES: {
   },
 };
 
-export function first(at: Timestamp, value: Json): First {
+export function first<T extends Json>(at: Timestamp, value: T): First<T> {
   return { at, value };
 }
 
 /** A write that replaces `previous`, the field's current content if it has any. */
-export function last(previous: Json | undefined, at: Timestamp, value: Json): Last {
+export function last<T extends Json>(previous: Json | undefined, at: Timestamp, value: T): Last<T> {
   const replaced = previous === undefined ? 0 : (previous as Last).version;
   // A Byzantine peer may have used up the versions. The timestamp alone then decides.
   return { version: Math.min(replaced + 1, Number.MAX_SAFE_INTEGER), at, value };
@@ -168,7 +168,7 @@ function compareLease(a: Lease, b: Lease): number {
 }
 
 /** The union, cut to its smallest members. A member that is cut can be in no later join either. */
-function unite(a: readonly string[], b: readonly string[]): readonly string[] {
+export function unite(a: readonly string[], b: readonly string[]): readonly string[] {
   const union: string[] = [];
   for (let i = 0, k = 0; (i < a.length || k < b.length) && union.length < MAX_SET_MEMBERS; ) {
     const order = i === a.length ? 1 : k === b.length ? -1 : compareText(a[i]!, b[k]!);

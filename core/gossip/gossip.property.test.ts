@@ -32,7 +32,7 @@ interface Scores extends App {
 
 function raise(tx: Transaction<Scores>, { id, best }: Raise) {
   const before = tx.get(SCORE.name, id);
-  if (best > ((before && SCORE.read(before, 'best')) ?? 0)) tx.put(SCORE.name, id, { best });
+  if (best > ((before && SCORE.read(before, 'best')) ?? 0)) tx.put(SCORE, id, { best });
   return done({});
 }
 

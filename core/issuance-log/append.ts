@@ -39,15 +39,12 @@ export function append(
   const tiles = tilesOf(tx, log);
   const hashes = entries.map(({ entry }) => entryHash(sha256, entry));
   for (const { level, index, hashes: longer } of grown(tiles, place, hashes)) {
-    const { kind, id } = tileKey(log, level, index);
-    tx.create(kind, id, tileFields(longer));
+    tx.write(tileKey(log, level, index), tileFields(longer));
   }
-  const { kind, id } = batchKey(log, place);
-  tx.create(kind, id, { entries: batch.entries, voters: batch.voters, before });
+  tx.write(batchKey(log, place), { entries: batch.entries, voters: batch.voters, before });
   entries.forEach((entry, at) => {
     for (const name of new Set([entry.serial, serialOf(entry, place + at)])) {
-      const key = placeKey(log, name);
-      if (name !== '') tx.create(key.kind, key.id, { place: place + at });
+      if (name !== '') tx.write(placeKey(log, name), { place: place + at });
     }
   });
   return toBase64(subtreeHash(tiles, { start: 0, end: place + entries.length }));

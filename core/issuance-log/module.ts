@@ -62,8 +62,7 @@ export const issuanceLog = {
 export function noteSigned(tx: Transaction, order: LogOrder, { note }: SignedLog): void {
   const log = startedLog(tx);
   if (log === undefined) return;
-  const { kind, id } = checkpointKey(order.log);
-  tx.create(kind, id, { size: order.size, note, atMs: tx.now.wallMs });
+  tx.write(checkpointKey(order.log), { size: order.size, note, atMs: tx.now.wallMs });
   log.signed = order.size;
   log.isSigning = false;
   log.hurry(tx.now.monoMs);

@@ -5,7 +5,7 @@
 
 import type { Transaction } from '../contract/akamu.ts';
 import type { RecordKey } from '../crdt/record.ts';
-import { leaseOf, mayTakeOver } from '../lease/leases.ts';
+import { LEASE, leaseOf, mayTakeOver } from '../lease/leases.ts';
 import { tagOf } from '../object/creator.ts';
 import { claimed, holdsLease, leaseState, renewed, takeOver } from '../runtime/leases.ts';
 import { hasWork } from './composed.ts';
@@ -42,9 +42,9 @@ export function renewSlot(tx: Transaction, log: IssuanceLog): void {
   const { kind, id } = slotKey(log);
   const lease = tx.get(kind, id);
   if (lease === undefined || !holdsLease(tx, lease)) {
-    tx.put(kind, id, claimed(tx, lease ?? { kind, id, fields: {} }));
+    tx.put(LEASE, id, claimed(tx, lease ?? { kind, id, fields: {} }));
   } else if (log.size > log.renewedSize && leaseState(tx, lease) === 'aging') {
-    tx.put(kind, id, renewed(tx, lease));
+    tx.put(LEASE, id, renewed(tx, lease));
     log.renewedSize = log.size;
   }
 }

@@ -57,8 +57,7 @@ export function keep(tx: Transaction, log: IssuanceLog, next: DurableVotes): voi
 /** Writes the votes to the database and to the vote file. */
 export function save(tx: Transaction, log: IssuanceLog, durable: DurableVotes): void {
   log.durable = durable;
-  const { kind, id } = votesKey(log.policy.id);
-  tx.create(kind, id, { ...durable, votes: durable.votes as never });
+  tx.write(votesKey(log.policy.id), { ...durable, votes: durable.votes as never });
   tx.sidecar = voteFileText(durable);
 }
 

@@ -31,8 +31,11 @@ export function noteKnown(tx: Transaction, log: IssuanceLog): void {
   const isKnown = log.walkedTo === undefined && log.news.length === 0 && !backlog.isIncomplete;
   if (!isKnown || backlog.size > FORMAT.tileWidth || tx.now.monoMs < log.noteMonoMs) return;
   const seen = Object.fromEntries(vectorOf(tx.replica));
-  const { kind, id } = knownKey(policy.id);
-  tx.create(kind, id, { seen, lacking: backlog.first(backlog.size), walkedMs } satisfies Known);
+  tx.write(knownKey(policy.id), {
+    seen,
+    lacking: backlog.first(backlog.size),
+    walkedMs,
+  } satisfies Known);
   log.noteMonoMs = tx.now.monoMs + LIMITS.logNoteMs;
 }
 

@@ -9,7 +9,6 @@ import { compareText } from '../crdt/canonical.ts';
 import { field, kind } from '../crdt/kind.ts';
 import { type First, first } from '../crdt/lattice.ts';
 import { keyOf, type Record } from '../crdt/record.ts';
-import { deletion } from '../crdt/replica.ts';
 import { matching, text } from '../crdt/shape.ts';
 import { acquire } from '../runtime/leases.ts';
 import type { Module } from '../runtime/module.ts';
@@ -63,7 +62,7 @@ function put(tx: Transaction, { key, value }: Named & { readonly value: string }
   // The next dot is unique in the cluster, and so is an ID made from it.
   const id = `${tx.replica.origin}:${tx.replica.seq + 1}`;
   // Written first, so that peers receive the new value before the old one's tombstone.
-  tx.create(ENTRY.name, id, { key: first(at, key), value: first(at, value) });
+  tx.create(ENTRY, id, { key: first(at, key), value: first(at, value) });
   return remove(tx, { key });
 }
 
@@ -72,7 +71,7 @@ function remove(tx: Transaction, { key }: Named) {
   // The rows are as old as their load, so skip those that have been deleted since.
   const current = tx.records(rowsOf(tx, key).map(keyOf));
   const ids = current.flatMap((record) => (record?.fields['value'] ? [record.id] : []));
-  for (const id of ids) tx.put(ENTRY.name, id, deletion(tx.timestamp()));
+  for (const id of ids) tx.delete(ENTRY, id);
   return done({ existed: ids.length > 0 });
 }
 

@@ -25,6 +25,11 @@ const BACKSLASH = 0x5c;
 /** NUL, which PostgreSQL cannot store, and lone surrogates, which UTF-8 cannot encode. */
 const UNSTORABLE = /\0|\p{Surrogate}/u;
 
+/** The text with U+FFFD in place of each character that cannot be stored. */
+export function toStorable(text: string): string {
+  return text.split(UNSTORABLE).join('\uFFFD');
+}
+
 /** Parses JSON whose arrays and objects nest at most `maxDepth` deep. */
 export function readJson(text: string, maxDepth: number): Reading<Json> {
   const { colons, depth } = survey(text);

@@ -1,8 +1,9 @@
 // The notifications module: which notifications are due or sent, and which node sends them.
 
 import type { Module } from '../contract/akamu.ts';
+import { NOTICE } from '../object/kinds.ts';
 import { dueNotices } from './due.ts';
-import { NOTICE, noteNotices } from './sent.ts';
+import { noteNotices } from './sent.ts';
 import { acquireJobsLease, JOBS_LEASE } from './singleton.ts';
 
 export const notifications = {

@@ -4,12 +4,9 @@
 
 import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
-import { field, kind } from '../crdt/kind.ts';
 import type { Record } from '../crdt/record.ts';
+import { NOTICE } from '../object/kinds.ts';
 import { done, refusal } from '../runtime/result.ts';
-
-/** When a notification was last sent, and when its cause was last seen to be over. Never deleted. */
-export const NOTICE = kind('notice', { fields: { told: field.max, over: field.max } });
 
 const ID = /^[\x21-\x7e]{1,200}$/;
 
@@ -36,6 +33,6 @@ export function noteNotices(tx: Transaction, { ids, what, atMs }: NoticeCommand)
     );
   }
   tx.need(ids.map((id) => ({ kind: 'notice', id })));
-  for (const id of ids) tx.put('notice', id, { [what]: atMs });
+  for (const id of ids) tx.put(NOTICE, id, { [what]: atMs });
   return done({ noted: ids.length });
 }

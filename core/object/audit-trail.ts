@@ -12,6 +12,7 @@ import { last } from '../crdt/lattice.ts';
 import { nodeOf } from '../crdt/record.ts';
 import { formatTime } from '../lib/time.ts';
 import {
+  AUDIT,
   type AuditPage,
   auditPageIn,
   clientsOf,
@@ -35,7 +36,7 @@ export function audit(tx: Transaction, event: Event): void {
   const line = auditLine(tx.now.wallMs, description);
   const backlog = tx.unready === undefined ? undefined : backlogOf(tx, chain);
   if (backlog !== undefined && backlog.length < LIMITS.auditBacklogLines) {
-    tx.put(BACKLOG, chain, { lines: [...backlog, line] });
+    tx.write({ kind: BACKLOG, id: chain }, { lines: [...backlog, line] });
   } else appendLines(tx, chain, [line]);
   tx.emit({ kind: 'log', level, target, message, fields, event: event.kind });
 }
@@ -77,11 +78,11 @@ export function appendLines(
   ]);
   const head = tx.get('audit', headId(name));
   const backlog = backlogOf(tx, chain);
-  if (backlog.length > 0) tx.put(BACKLOG, chain, { lines: [] });
+  if (backlog.length > 0) tx.write({ kind: BACKLOG, id: chain }, { lines: [] });
   const all = [...backlog, ...lines];
   const { told: stored = {}, ...start } = head === undefined ? EMPTY_PAGE : auditPageIn(head);
   const put = (id: string, content: AuditPage): void => {
-    tx.put('audit', id, {
+    tx.put(AUDIT, id, {
       page: last(tx.get('audit', id)?.fields['page'], tx.timestamp(), content),
     });
   };

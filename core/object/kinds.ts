@@ -296,6 +296,9 @@ export const EAB = kind('eab', {
 /** `shown` is the `thisUpdate` of the newest CRL that was served, Unix ms. */
 export const CRL = kind('crl', { fields: { number: field.max, shown: field.max }, isUrgent: true });
 
+/** When a notification was last sent, and when its cause was last seen to be over. Never deleted. */
+export const NOTICE = kind('notice', { fields: { told: field.max, over: field.max } });
+
 /** Nothing writes these, but released nodes know them, and all nodes must merge them alike. */
 export const RESERVED = [
   kind('policy', { fields: { value: field.last() }, isDeletable: true, isUrgent: true }),

@@ -9,9 +9,9 @@ import { LIMITS } from '../contract/limits.ts';
 import type { Primitives } from '../contract/primitives.ts';
 import { CHALLENGE_TYPES, type ChallengeType, type OfferedType } from '../contract/validation.ts';
 import { isTimestamp, timestampMs } from '../crdt/hlc.ts';
-import type { Value } from '../crdt/kind.ts';
-import { LATTICES } from '../crdt/lattice.ts';
-import type { Draft, Fields, RecordKey } from '../crdt/record.ts';
+import type { Patch, Value } from '../crdt/kind.ts';
+import { unite } from '../crdt/lattice.ts';
+import type { Draft, RecordKey } from '../crdt/record.ts';
 import { toBase64Url } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
 import { ACCOUNT, AUTHORIZATION, CERTIFICATE, membersOf, ORDER } from './kinds.ts';
@@ -110,12 +110,15 @@ export function challengeStatus(authorization: Draft, type: OfferedType): Challe
 }
 
 /** The fields that make a challenge and its authorization invalid, in a way all releases merge. */
-export function challengeFailure(authorization: Draft, type: OfferedType): Fields {
+export function challengeFailure(
+  authorization: Draft,
+  type: OfferedType,
+): Patch<typeof AUTHORIZATION> {
   if (!AUTHORIZATION.fields[type].retired?.includes('invalid')) {
     return { [type]: 'invalid', status: 'invalid' };
   }
   const failed = AUTHORIZATION.read(authorization, 'failed') ?? [];
-  return { failed: LATTICES.set.join(failed, [type]), status: 'invalid' };
+  return { failed: unite(failed, [type]), status: 'invalid' };
 }
 
 /** The challenge that is being validated, if any. */

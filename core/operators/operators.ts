@@ -8,9 +8,8 @@ import type { OperatorCommand } from '../contract/operator-command.ts';
 import { mayAct, type Role } from '../contract/role.ts';
 import { first, last } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
-import { deletion } from '../crdt/replica.ts';
 import { audit } from '../object/audit-trail.ts';
-import { hashOf, operatorName, operatorsOf, shownOperator } from '../object/operator.ts';
+import { hashOf, OPERATOR, operatorName, operatorsOf, shownOperator } from '../object/operator.ts';
 import { casOf, rightsFields, roleOf } from '../object/operator-rights.ts';
 import { storedStatus } from '../object/records.ts';
 import { done, peersUnreachable, refusal } from '../runtime/result.ts';
@@ -92,7 +91,7 @@ export function createOperator(
     );
   }
   const at = tx.timestamp();
-  tx.put('operator', id, {
+  tx.put(OPERATOR, id, {
     made: first(at, { name, atMs: tx.now.wallMs, by }),
     ...rightsFields(undefined, at, role, cas),
     credential: last(undefined, at, { hash: credential }),
@@ -134,14 +133,14 @@ function change(tx: Transaction, operator: Draft, command: Change, by: string) {
     return refusal('conflict', 'this would leave no active administrator', fix);
   }
   if (command.kind === 'delete-operator') {
-    tx.put('operator', id, deletion(tx.timestamp()));
+    tx.delete(OPERATOR, id);
     audit(tx, { kind: 'operator-deleted', ...about });
     return done({ ...shownOperator(operator), status: 'deleted' });
   }
   if (command.kind === 'disable-operator') {
     const isNew = storedStatus(operator, 'status') === 'active';
     if (isNew) {
-      tx.put('operator', id, { status: 'disabled' });
+      tx.put(OPERATOR, id, { status: 'disabled' });
       audit(tx, { kind: 'operator-disabled', ...about });
     }
     return done({ ...shownOperator(tx.get('operator', id)!), changed: isNew });
@@ -155,7 +154,7 @@ function change(tx: Transaction, operator: Draft, command: Change, by: string) {
   }
   if (command.kind === 'end-sessions') {
     // End the requesting session too, even if this clock is behind.
-    tx.put('operator', id, { ended: Math.max(tx.now.wallMs, command.sinceMs) });
+    tx.put(OPERATOR, id, { ended: Math.max(tx.now.wallMs, command.sinceMs) });
     audit(tx, { kind: 'logged-out', operator: about.operator, id });
     return done(about);
   }
@@ -178,14 +177,14 @@ function edit(
     if (role === undefined || !isLimitable(role, cas)) return UNLIMITED;
     const rights = rightsFields(operator, at, role, cas);
     if (rights !== undefined) {
-      tx.put('operator', id, rights);
+      tx.put(OPERATOR, id, rights);
       audit(tx, { kind: 'operator-role-changed', ...about, role, cas: cas?.join(' ') });
     }
   }
   for (const [field, kind] of CREDENTIALS) {
     const hash = command[field];
     if (hash === undefined || hash === hashOf(operator, field)) continue;
-    tx.put('operator', id, { [field]: last(fields[field], at, { hash: hash || null }) });
+    tx.put(OPERATOR, id, { [field]: last(fields[field], at, { hash: hash || null }) });
     audit(tx, { kind, ...about });
   }
   return done(shownOperator(tx.get('operator', id)!));

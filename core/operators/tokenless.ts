@@ -27,7 +27,7 @@ export function tokenlessAccess(tx: Transaction) {
 /** Adds the marker to a database whose operators were stored by an earlier release. */
 export function noteOperators(tx: Transaction): void {
   if (hadOperator(tx) || operatorsOf(tx).length === 0) return;
-  tx.put(HAD_OPERATOR.kind, HAD_OPERATOR.id, HAD_OPERATOR.fields);
+  tx.write(HAD_OPERATOR, HAD_OPERATOR.fields);
 }
 
 export function hadOperator(tx: Transaction): boolean {

@@ -11,6 +11,7 @@ import { timestampMs } from '../crdt/hlc.ts';
 import { last } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
 import { audit } from '../object/audit-trail.ts';
+import { CERTIFICATE, NOTICE } from '../object/kinds.ts';
 import { endKey, findEnd, isEnded, recallOf } from '../object/recall.ts';
 import { issuedCertificate } from '../object/records.ts';
 import { isRevocationReason } from '../object/revocation-reason.ts';
@@ -96,8 +97,9 @@ function faultOf(command: RecallCommand): Refusal | undefined {
 
 /** The end is never recorded before the start, even if the starting node's clock was ahead. */
 function endWhole(tx: Transaction, recall: string): void {
-  const { kind, id } = endKey(recall);
-  tx.put(kind, id, { over: Math.max(timestampMs(tx.timestamp()), begunMs(findEnd(tx, recall))) });
+  tx.put(NOTICE, endKey(recall).id, {
+    over: Math.max(timestampMs(tx.timestamp()), begunMs(findEnd(tx, recall))),
+  });
 }
 
 /** The start time of the most recently recalled certificates. */
@@ -111,7 +113,7 @@ function write(tx: Transaction, certificate: Draft, command: RecallCommand): boo
   const before = recallOf(certificate);
   if (command.kind === 'note-replaced') {
     if (fields['renewed'] !== undefined) return false;
-    tx.put('certificate', id, { renewed: tx.now.wallMs });
+    tx.put(CERTIFICATE, id, { renewed: tx.now.wallMs });
     return true;
   }
   if (command.kind === 'end-recall') {
@@ -120,7 +122,7 @@ function write(tx: Transaction, certificate: Draft, command: RecallCommand): boo
     // A new recall with the same name has started since.
     if (end?.fields['over'] !== undefined && !isEnded(before, end)) return false;
     const over = { ...before, isOver: true };
-    tx.put('certificate', id, { recall: last(fields['recall'], tx.timestamp(), over) });
+    tx.put(CERTIFICATE, id, { recall: last(fields['recall'], tx.timestamp(), over) });
     return true;
   }
   const { kind: _, serials: __, recall, ...terms } = command;
@@ -129,8 +131,7 @@ function write(tx: Transaction, certificate: Draft, command: RecallCommand): boo
   const atMs = isMore ? before.atMs : Math.max(tx.now.wallMs, Number(end?.fields['over'] ?? 0) + 1);
   const next = { id: recall, atMs, ...terms };
   if (before !== undefined && sameJson(before, next)) return false;
-  tx.put('certificate', id, { recall: last(fields['recall'], tx.timestamp(), next) });
-  const { kind: notice, id: key } = endKey(recall);
-  tx.put(notice, key, { told: Math.max(atMs, begunMs(end)) });
+  tx.put(CERTIFICATE, id, { recall: last(fields['recall'], tx.timestamp(), next) });
+  tx.put(NOTICE, endKey(recall).id, { told: Math.max(atMs, begunMs(end)) });
   return true;
 }

@@ -107,7 +107,7 @@ function resumeJob<A extends App>({ kind, needs, prepare, run }: Work<A>): Job<A
       const holder = leaseOf(record)?.node ?? nodeOf(record.dot.origin);
       if (tx.isSingleNode) run(tx, record);
       else if (holder === tx.node.options.node) {
-        tx.put(kind, record.id, renewed(tx, record));
+        tx.putUntyped(record, renewed(tx, record));
         run(tx, record);
       } else watch(tx.node, record);
     }

@@ -42,7 +42,7 @@ export function renewed(tx: Transaction, record: Draft, at?: Timestamp): Fields 
 /** Releases the lease, so that another node takes over at once. Returns whether it was ours. */
 export function release(tx: Transaction, record: Draft): boolean {
   const fields = fieldsFor(tx, { kind: 'release', record });
-  if (fields !== undefined) tx.put(record.kind, record.id, fields);
+  if (fields !== undefined) tx.putUntyped(record, fields);
   return fields !== undefined;
 }
 
@@ -50,7 +50,7 @@ export function release(tx: Transaction, record: Draft): boolean {
 export function takeOver(tx: Transaction, record: Draft, work?: () => void): boolean {
   if (!mayTakeOver(leaseState(tx, record))) return false;
   const fields = fieldsFor(tx, { kind: 'take-over', record, at: tx.timestamp() });
-  if (fields !== undefined) tx.put(record.kind, record.id, fields);
+  if (fields !== undefined) tx.putUntyped(record, fields);
   work?.();
   if (fields !== undefined) return true;
   // Last, because a cache miss would not undo it.
@@ -80,7 +80,7 @@ export function acquire(tx: Transaction, id: string): 'held' | 'taken over' | 'n
   const record = stored ?? { ...key, fields: {} };
   if (isLeasedElsewhere(tx, record)) return takeOver(tx, record) ? 'taken over' : 'not held';
   const state = leaseState(tx, record);
-  if (state !== 'held') tx.put(key.kind, id, renewed(tx, record));
+  if (state !== 'held') tx.putUntyped(key, renewed(tx, record));
   return state === 'held' || state === 'aging' ? 'held' : 'not held';
 }
 

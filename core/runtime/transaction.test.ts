@@ -61,7 +61,7 @@ test('a read that is not warm misses and names its key', () => {
 
 test('a write to a cold record misses: its other fields are not known', () => {
   const tx = transaction();
-  missed(() => tx.put('order', 'a', { status: 'valid' }));
+  missed(() => tx.putUntyped({ kind: 'order', id: 'a' }, { status: 'valid' }));
   assert.is(tx.drafts.size, 0);
 });
 
@@ -73,7 +73,7 @@ test('where something is cold needs miss together, so that one load brings them 
   const cache = new Cache(8);
   cache.fill({ kind: 'order', id: 'warm' }, undefined);
   const tx = transaction(cache);
-  tx.create('order', 'draft', {});
+  tx.write({ kind: 'order', id: 'draft' }, {});
   const keys = ['warm', 'cold', 'draft', 'colder'].map((id) => ({ kind: 'order', id }));
   const miss = missed(() => tx.need(keys, [SELECTION]));
   assert.equal(
@@ -118,8 +118,8 @@ test('a handler reads what it wrote, and the other fields stay', () => {
   const cache = new Cache(8);
   cache.write(record('a', { status: 'pending', made: 1 }));
   const tx = transaction(cache);
-  tx.put('order', 'a', { status: 'valid' });
-  tx.put('order', 'a', { csr: 2 });
+  tx.putUntyped({ kind: 'order', id: 'a' }, { status: 'valid' });
+  tx.putUntyped({ kind: 'order', id: 'a' }, { csr: 2 });
   assert.equal(tx.get('order', 'a')?.fields, { status: 'valid', made: 1, csr: 2 });
 });
 
@@ -127,8 +127,8 @@ test('what a handler writes is not in the cache before the node commits it', () 
   const cache = new Cache(8);
   cache.write(record('a', { status: 'pending' }));
   const tx = transaction(cache);
-  tx.put('order', 'a', { status: 'valid' });
-  tx.create('order', 'b', {});
+  tx.putUntyped({ kind: 'order', id: 'a' }, { status: 'valid' });
+  tx.write({ kind: 'order', id: 'b' }, {});
   assert.is(transaction(cache).get('order', 'a')?.fields['status'], 'pending');
   missed(() => transaction(cache).get('order', 'b'));
 });
@@ -138,7 +138,7 @@ test('what is known to be absent reads as undefined and can be written', () => {
   cache.fill({ kind: 'crl', id: 'a' }, undefined);
   const tx = transaction(cache);
   assert.is(tx.get('crl', 'a'), undefined);
-  tx.put('crl', 'a', { number: 1 });
+  tx.putUntyped({ kind: 'crl', id: 'a' }, { number: 1 });
   assert.equal(tx.get('crl', 'a')?.fields, { number: 1 });
 });
 
@@ -186,7 +186,7 @@ test('a stored version is the one before what this handler wrote', () => {
   const cache = new Cache(8);
   cache.write(record('a', { status: 'pending' }));
   const tx = transaction(cache);
-  tx.put('order', 'a', { status: 'valid' });
+  tx.putUntyped({ kind: 'order', id: 'a' }, { status: 'valid' });
   assert.is(tx.stored({ kind: 'order', id: 'a' })?.fields['status'], 'pending');
   missed(() => tx.stored({ kind: 'order', id: 'b' }));
   assert.is(missed(() => tx.records([{ kind: 'order', id: 'b' }])).keys.length, 1);

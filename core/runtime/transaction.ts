@@ -5,6 +5,7 @@
 
 import type { RangeQuery, Selection } from '../crdt/columns.ts';
 import type { Timestamp } from '../crdt/hlc.ts';
+import type { Initial, Kind, Patch } from '../crdt/kind.ts';
 import type { Recent } from '../crdt/recent.ts';
 import {
   type Dot,
@@ -14,7 +15,7 @@ import {
   type Record,
   type RecordKey,
 } from '../crdt/record.ts';
-import type { ReplicaState, ReplicaUpdate } from '../crdt/replica.ts';
+import { deletion, type ReplicaState, type ReplicaUpdate } from '../crdt/replica.ts';
 import {
   COVERAGES,
   type Coverage,
@@ -273,8 +274,7 @@ export class Transaction<A extends App = App> implements Store {
     let body: Json | undefined;
     for (const effect of this.node.gossip?.step(this, input) ?? []) {
       if (effect.kind === 'commit') this.update = effect.update;
-      else if (effect.kind === 'write')
-        this.put(effect.record.kind, effect.record.id, effect.record.fields);
+      else if (effect.kind === 'write') this.putUntyped(effect.record, effect.record.fields);
       else if (effect.kind === 'event') this.#backing.membershipChanged(this, effect.event);
       else if (effect.kind === 'scrubbed') this.know(effect.keys, effect.isLast);
       else if (effect.kind === 'piggyback') body = effect.body;
@@ -300,13 +300,28 @@ export class Transaction<A extends App = App> implements Store {
   }
 
   /** Writes fields; the others keep their value. */
-  put(kind: string, id: string, fields: Fields): void {
-    const before = this.get(kind, id);
-    this.create(kind, id, { ...before?.fields, ...fields });
+  put<K extends Kind>(kind: K, id: string, fields: Patch<K>): void {
+    this.putUntyped({ kind: kind.name, id }, fields as Fields);
   }
 
   /** Writes a record without looking it up first, such as one with a newly generated id. */
-  create(kind: string, id: string, fields: Fields): void {
+  create<K extends Kind>(kind: K, id: string, fields: Initial<K>): void {
+    this.write({ kind: kind.name, id }, fields as Fields);
+  }
+
+  /** Replaces a record of a deletable kind with a tombstone. */
+  delete({ name, isDeletable }: Kind, id: string): void {
+    assert(isDeletable === true, `${name} is deletable`);
+    this.putUntyped({ kind: name, id }, deletion(this.timestamp()));
+  }
+
+  /** `put` for the runtime, which knows kinds only by name. */
+  putUntyped(key: RecordKey, fields: Fields): void {
+    this.write(key, { ...this.get(key.kind, key.id)?.fields, ...fields });
+  }
+
+  /** Sets all fields of a record. Handlers use it only for local records, which have no schema. */
+  write({ kind, id }: RecordKey, fields: Fields): void {
     const draft = { kind, id, fields };
     this.#drafts ??= new Map();
     this.#drafts.set(keyText(draft), draft);

@@ -5,7 +5,7 @@
 import type { Relayed } from '../contract/effect.ts';
 import type { Identifier } from '../contract/identifier.ts';
 import type { Coverage } from '../gossip/contract.ts';
-import type { Json } from '../lib/json.ts';
+import { type Json, type JsonObject, toStorable } from '../lib/json.ts';
 
 const URN = 'urn:ietf:params:acme:error:';
 
@@ -97,8 +97,10 @@ export function problem(type: ProblemType, detail: string, extras: ProblemExtras
   return new Problem(type, detail, extras);
 }
 
+export type ProblemDocument = JsonObject & { readonly type: string; readonly detail: string };
+
 /** The problem document (RFC 7807) of a problem. */
-export function problemDocument(error: Problem): { readonly [member: string]: Json } {
+export function problemDocument(error: Problem): ProblemDocument {
   const { algorithms, subproblems } = error.extras;
   return {
     type: URN + error.type,
@@ -117,13 +119,16 @@ export function problemIn({ status, body }: Relayed): ProblemType | undefined {
   return Object.hasOwn(PROBLEMS, type) ? (type as ProblemType) : undefined;
 }
 
-/** The `error` member of an order or challenge: a problem document that is stored in records. */
+/**
+ * The `error` member of an order or challenge: a problem document that is stored in records. The
+ * detail may quote outside text that was cut in the middle of a character.
+ */
 export function errorObject(
   type: ProblemType,
   detail: string,
   subproblems: readonly Subproblem[] = [],
-): { readonly [member: string]: Json } {
-  return problemDocument(new Problem(type, detail, { subproblems }));
+): ProblemDocument {
+  return problemDocument(new Problem(type, toStorable(detail), { subproblems }));
 }
 
 function subproblemDocument(sub: Subproblem): { readonly [member: string]: Json } {

@@ -21,9 +21,9 @@ export const RELEASES: readonly Mutant[] = [
     },
     build: AS_IT_IS,
     patches: [
-      patch(Transaction, 'create', (create) => {
-        return function (this: Transaction, kind, id, fields) {
-          create.call(this, kind, id, failuresAsStatus(fields));
+      patch(Transaction, 'write', (write) => {
+        return function (this: Transaction, key, fields) {
+          write.call(this, key, failuresAsStatus(fields));
         };
       }),
     ],

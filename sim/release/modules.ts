@@ -71,11 +71,11 @@ function withKnownChallenges(handle: RequestHandler): RequestHandler {
   };
 }
 
-/** Overrides `get` and `create` of one transaction. `put` is built on the two. */
+/** Overrides `get` and `write` of one transaction. All other writes are built on the two. */
 function hideUnknown(tx: Transaction, { spell }: Release): Transaction {
   if (Object.hasOwn(tx, 'get')) return tx;
   const { schema } = tx.replica;
-  const [get, create] = [tx.get.bind(tx), tx.create.bind(tx)];
+  const [get, write] = [tx.get.bind(tx), tx.write.bind(tx)];
   const part = (kind: string, fields: Fields, isKnown: boolean): Fields => {
     const all = Object.entries(fields);
     return Object.fromEntries(all.filter(([name]) => schema.isKnownField(kind, name) === isKnown));
@@ -85,14 +85,14 @@ function hideUnknown(tx: Transaction, { spell }: Release): Transaction {
     const record = schema.kind(kind) && get(kind, id);
     return record && { ...record, fields: part(kind, record.fields, true) };
   };
-  tx.create = (kind, id, fields) => {
-    if (isLocal({ kind })) create(kind, id, fields);
+  tx.write = ({ kind, id }, fields) => {
+    if (isLocal({ kind })) write({ kind, id }, fields);
     else if (schema.kind(kind) !== undefined) {
       const known = part(kind, spell?.(fields) ?? fields, true);
       // A tombstone keeps no other field.
       const kept = 'deleted' in known ? undefined : tx.peek({ kind, id })?.fields;
       if (Object.keys(known).length > 0)
-        create(kind, id, { ...part(kind, kept ?? {}, false), ...known });
+        write({ kind, id }, { ...part(kind, kept ?? {}, false), ...known });
     }
   };
   return tx;
