@@ -1,5 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { LIMITS } from '../contract/limits.ts';
 import type { Command } from '../modules.ts';
 import { read } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
@@ -26,23 +27,42 @@ test('what was signed for a CA on one node is on all of them, sealed key and all
   assert.equal(ask(b, { kind: 'ca-files', ca: 'other' }).body['files'], []);
 });
 
-test('what older nodes could not take is refused', () => {
-  const large = { kind: 'add-ca-file', ca: 'default', pem: 'x'.repeat(15_001) } as const;
-  assert.is(ask(new Rig(), large).status, 413);
+test('the pages list all files of a CA, however many it and other CAs have', () => {
+  const rig = new Rig();
+  const counts = { a: 500, default: 2 * LIMITS.caFilesPage, 'default/first': 1, z: 1 };
+  for (const [ca, count] of Object.entries(counts)) {
+    for (let n = 0; n < count; n++) ask(rig, { kind: 'add-ca-file', ca, pem: `${ca} ${n}` });
+  }
+  const files: { pem: string }[] = [];
+  let cursor = {};
+  for (let pages = 1; pages <= 3; pages++) {
+    const { body } = ask(rig, { kind: 'ca-files', ca: 'default', ...cursor });
+    files.push(...body['files']);
+    assert.is(body['next'] === null, pages === 3);
+    cursor = { after: body['next'] };
+  }
+  assert.is(new Set(files.map(({ pem }) => pem)).size, counts.default);
 });
 
-test('a chain record waits until every node understands it', () => {
+test('a file over the size limit is refused', () => {
+  const pem = 'x'.repeat(LIMITS.caFileLength + 1);
+  assert.is(ask(new Rig(), { kind: 'add-ca-file', ca: 'default', pem }).status, 413);
+});
+
+test('a chain record or a large file waits until every node supports it', () => {
   const cluster = new Cluster(['a', 'b']);
   const add = () => {
     const { database, facts } = cluster.rig('b');
     cluster.restart('b', { database: new Map(database), facts: new Map(facts) });
     cluster.run(4);
-    return ask(cluster.rig('a'), { kind: 'add-ca-file', ca: 'default', pem: CHAIN_LABEL }).status;
+    return [CHAIN_LABEL, 'x'.repeat(LIMITS.legacyCaFileLength + 1)].map((pem) => {
+      return ask(cluster.rig('a'), { kind: 'add-ca-file', ca: 'default', pem }).status;
+    });
   };
   cluster.protocols.set('b', 0);
-  assert.is(add(), 409);
+  assert.equal(add(), [409, 409]);
   cluster.protocols.clear();
-  assert.is(add(), 200);
+  assert.equal(add(), [200, 200]);
 });
 
 test.run();

@@ -16,9 +16,6 @@ import { toBase64Url } from '../lib/bytes.ts';
 import { audit } from '../object/audit-trail.ts';
 import { done, refusal } from '../runtime/result.ts';
 
-/** Files of all CAs together. Each renewal or rollover adds only a few. */
-const MAX_LISTED = 500;
-
 /** The PEM label of a chain record (server/ca/chain-record.ts), which older nodes ignore. */
 export const CHAIN_LABEL = 'AKAMU CA CHAIN';
 
@@ -35,9 +32,18 @@ export function caFileIn(record: Pick<Record, 'fields'>): CaFile {
   return CA_FILE.read(record, 'made');
 }
 
-export function listCaFiles(tx: Transaction, { ca }: Pick<CaFile, 'ca'>) {
-  const files = tx.select({ kind: 'ca-file', limit: MAX_LISTED }).map(caFileIn);
-  return done({ files: files.filter((file) => file.ca === ca) });
+/** One page of a CA's files. `after` is the `next` of the previous page. */
+export function listCaFiles(
+  tx: Transaction,
+  { ca, after }: { readonly ca: string; readonly after?: string },
+) {
+  const [prefix, limit] = [`${ca}/`, LIMITS.caFilesPage];
+  const page = tx.select({ kind: 'ca-file', afterId: after ?? prefix, limit });
+  const lastId = page[limit - 1]?.id;
+  return done({
+    files: page.map(caFileIn).filter((file) => file.ca === ca),
+    next: lastId?.startsWith(prefix) ? lastId : null,
+  });
 }
 
 export function addCaFile(
@@ -45,15 +51,16 @@ export function addCaFile(
   { ca, pem, key }: Pick<CaFile, 'ca' | 'pem' | 'key'>,
   by: string | undefined,
 ) {
-  if (pem.length + (key?.length ?? 0) > LIMITS.caFileLength) {
+  const length = pem.length + (key?.length ?? 0);
+  if (length > LIMITS.caFileLength) {
     return refusal(
       'too_large',
       'the file is too large to replicate',
-      'use a key type with smaller keys and signatures',
+      `send at most ${LIMITS.caFileLength} characters`,
     );
   }
   const gate = featureGate(tx.node, 'ca-chains');
-  if (!gate.enabled && pem.includes(CHAIN_LABEL)) {
+  if (!gate.enabled && (pem.includes(CHAIN_LABEL) || length > LIMITS.legacyCaFileLength)) {
     const waiting = gate.waitsFor.join(', ') || 'its first sync';
     return refusal(
       'conflict',

@@ -1,7 +1,10 @@
 // Admin routes for the certificates and root CRLs added to a CA after it was created. Invariant:
 // private keys are only sent encrypted. Never here: signing with the root key (server/cli).
 
-import { type Route, route } from './route.ts';
+import { type Refusal, refusal } from '../../core/runtime/result.ts';
+import { uploadError } from '../ca/upload.ts';
+import { readCaFiles } from '../node/authorities.ts';
+import { type Route, route, type ServerSide } from './route.ts';
 import { ADDED_CA_FILE, CA_FILES } from './schemas/ca.ts';
 
 export const CA_ROUTES: readonly Route[] = [
@@ -11,12 +14,25 @@ export const CA_ROUTES: readonly Route[] = [
     least: 'ca_operations',
     does: 'List the certificates and root CRLs added to a CA since it was created.',
     returns: CA_FILES,
-    run: ({ node, params }) => node.command({ kind: 'ca-files', ca: params.ca }),
+    query: {
+      after: {
+        type: 'text',
+        optional: true,
+        maxLength: 200,
+        example: 'default/kJ3…',
+        doc: 'Pagination cursor: the `next` value of the previous page.',
+      },
+    },
+    run: async ({ node, server, params: { ca }, query }) => {
+      if (!server.authorities.has(ca)) return unknownCa(server);
+      return node.command({ kind: 'ca-files', ca, ...query });
+    },
   }),
   route({
     method: 'POST',
     path: '/admin/ca/{ca}/files',
     least: 'administrator',
+    tokenless: 'never',
     does: 'Distribute a certificate or CRL signed by the root CA to every node.',
     returns: ADDED_CA_FILE,
     body: {
@@ -34,7 +50,19 @@ export const CA_ROUTES: readonly Route[] = [
         doc: 'The encrypted private key, if the intermediate CA has a new key.',
       },
     },
-    // The issuer's signature is verified later, when the CA is opened with this file.
-    run: ({ node, params, body }) => node.command({ kind: 'add-ca-file', ...params, ...body }),
+    run: async ({ node, server, params: { ca }, body }) => {
+      const authority = server.authorities.get(ca);
+      if (authority === undefined) return unknownCa(server);
+      const stored = (await readCaFiles(node.records)).filter((file) => file.ca === ca);
+      const error = uploadError(body, authority, stored, server.secret());
+      if (error === undefined) return node.command({ kind: 'add-ca-file', ca, ...body });
+      const fix = 'use akamu ca renew, akamu ca import or akamu ca root-list';
+      return refusal('invalid_request', `cannot add the file to CA ${ca}: ${error}`, fix);
+    },
   }),
 ];
+
+function unknownCa({ authorities }: ServerSide): Refusal {
+  const ids = [...authorities.keys()].join(', ');
+  return refusal('not_found', 'CA not found', `use one of these CA IDs: ${ids}`);
+}

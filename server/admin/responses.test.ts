@@ -58,8 +58,9 @@ async function getEverything(api: ApiClient, samples: Loose): Promise<void> {
 }
 
 test('the checker reports missing, undocumented and mistyped members', () => {
-  const check = (value: unknown): string[] => {
-    return violations({ $ref: '#/components/schemas/CaFiles' }, value, '$', new Set());
+  const check = (value: object): string[] => {
+    const page = { next: null, ...value };
+    return violations({ $ref: '#/components/schemas/CaFiles' }, page, '$', new Set());
   };
   const file = { ca: 'default', atMs: 1, pem: '' };
   assert.equal(check({ files: [file, { ...file, key: '' }] }), []);
@@ -111,7 +112,7 @@ test('responses about certificates, accounts, orders and the logs match their sc
     await api.ok('POST', '/admin/eab', { shared: true });
     await api.fails('already_exists', 'POST', '/admin/eab', { kid: 'single' });
     assert.type((await api.ok('GET', '/admin/eab?limit=1'))['next'], 'string');
-    await api.ok('POST', '/admin/ca/default/files', { pem: 'PEM', key: 'KEY' });
+    await api.ok('POST', '/admin/ca/default/files', { pem: node.authority.chainPem });
     await api.ok('POST', '/admin/mail-replies', { mail: btoa('Subject: hello\r\n\r\n') });
     await api.ok('POST', '/admin/recalls/incident', {
       serials: [serial],

@@ -33,17 +33,25 @@ export interface ChainRecord {
 /** A complete record, with the time at which its last part was added, and its sealed key. */
 export type StoredChain = ChainRecord & Omit<LaterFile, 'pem'>;
 
-const SIGNATURE_LABEL = 'AKAMU CA SIGNATURE';
+interface UnverifiedChain extends Omit<ChainRecord, 'certificates'> {
+  /** Each is a `certificateId`. */
+  readonly certificates: readonly string[];
+  readonly isSignedBy: (issuing: Certificate) => boolean;
+}
+
+export const SIGNATURE_LABEL = 'AKAMU CA SIGNATURE';
 const isContent = object({ number: count, delayMs: count, certificates: list(text) });
 
 /** The record in PEM. Its content is JSON, so the signature cannot pass for a certificate's. */
 export function signChainRecord({ certificates, ...rest }: ChainRecord, key: Signer): string {
-  const content = toUtf8(JSON.stringify({ ...rest, certificates: certificates.map(idOf) }));
+  const content = toUtf8(
+    JSON.stringify({ ...rest, certificates: certificates.map(certificateId) }),
+  );
   return toPem(CHAIN_LABEL, content) + toPem(SIGNATURE_LABEL, key.sign(content));
 }
 
 /** The certificates in a replicated file; none if it is malformed. */
-export function readableCertificates({ pem }: LaterFile): readonly Certificate[] {
+export function readableCertificates({ pem }: Pick<LaterFile, 'pem'>): readonly Certificate[] {
   const reading = attempt('the certificate', () => certificatesIn(pem));
   return reading.ok ? reading.value : [];
 }
@@ -53,22 +61,30 @@ export function chainRecordsIn(files: readonly LaterFile[]): readonly StoredChai
   const known = new Map(
     files.flatMap((file) => {
       const { atMs } = file;
-      return readableCertificates(file).map((one) => [idOf(one), { one, atMs }] as const);
+      return readableCertificates(file).map((one) => [certificateId(one), { one, atMs }] as const);
     }),
   );
   const records = files.flatMap(({ pem, ...file }): StoredChain[] => {
-    const [content, signature] = fromPem(pem);
-    if (content?.label !== CHAIN_LABEL || signature === undefined) return [];
-    const json = parseJson(fromUtf8(content.der) ?? '');
-    if (json === undefined || !isContent(json)) return [];
-    const parts = json.certificates.flatMap((id) => known.get(id) ?? []);
+    const record = parseChainRecord(pem);
+    if (record === undefined) return [];
+    const { number, delayMs, certificates, isSignedBy } = record;
+    const parts = certificates.flatMap((id) => known.get(id) ?? []);
     const [issuing, ...parents] = parts.map(({ one }) => one);
-    if (issuing === undefined || parts.length < json.certificates.length) return [];
-    if (!isSignatureOf(issuing, content.der, signature.der)) return [];
+    if (issuing === undefined || parts.length < certificates.length) return [];
+    if (!isSignedBy(issuing)) return [];
     const atMs = Math.max(file.atMs, ...parts.map((part) => part.atMs));
-    return [{ ...file, ...json, atMs, certificates: [issuing, ...parents] }];
+    return [{ ...file, number, delayMs, atMs, certificates: [issuing, ...parents] }];
   });
   return records.sort((a, b) => a.number - b.number);
+}
+
+/** Parses a record without verifying it; undefined if the text is not one. */
+export function parseChainRecord(pem: string): UnverifiedChain | undefined {
+  const [content, signature] = fromPem(pem);
+  if (content?.label !== CHAIN_LABEL || signature === undefined) return undefined;
+  const json = parseJson(fromUtf8(content.der) ?? '');
+  if (json === undefined || !isContent(json)) return undefined;
+  return { ...json, isSignedBy: (issuing) => isSignatureOf(issuing, content.der, signature.der) };
 }
 
 function isSignatureOf({ spki }: Certificate, content: Uint8Array, signature: Uint8Array): boolean {
@@ -78,6 +94,7 @@ function isSignatureOf({ spki }: Certificate, content: Uint8Array, signature: Ui
   return verifySignature(algorithm, key.value, content, signature);
 }
 
-function idOf({ der }: Certificate): string {
+/** How a chain record names a certificate. */
+export function certificateId({ der }: Certificate): string {
   return hash('sha256', der, 'base64url');
 }

@@ -23,7 +23,7 @@ import { rootListIn } from './root-list.ts';
 import { predatesRotation, unsealKey } from './sealed-key.ts';
 import { generationsOf, latestOf, type Succession } from './succession.ts';
 
-const CSR_LABEL = 'CERTIFICATE REQUEST';
+export const CSR_LABEL = 'CERTIFICATE REQUEST';
 
 /** A request in PEM for a CA that has no certificate yet. */
 export function firstRequest(config: CaConfig, key: Signer): string {

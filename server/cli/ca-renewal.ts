@@ -23,6 +23,7 @@ import type { Signer } from '../x509/signer.ts';
 import { reasonOf, serialOf } from './ca-commands.ts';
 import {
   type CaSession,
+  canReplicate,
   type Installed,
   install,
   installedText,
@@ -51,7 +52,14 @@ export function renewCa(values: OptionValues, context: Context): Promise<ExitCod
     const ceremony = ceremonyOf(session);
     const renewsRoot = values.has('renew-root');
     const proposal = renew(ceremony, session.ca, session.door, { newKey, renewsRoot });
-    const installed = await install(session, proposal);
+    // The next CRL would have no new entries, so a renewal need not fail because of its size.
+    const lists = proposal.lists.filter((der) => canReplicate({ pem: toPem(CRL_LABEL, der) }));
+    const installed = await install(session, { ...proposal, lists });
+    if (lists.length < proposal.lists.length) {
+      context.tell(
+        paragraphs('warning: the root CRL is too large to replicate, and was not renewed'),
+      );
+    }
     const old = ceremony.root.certificate;
     const root = proposal.certificates.find((each) => {
       return (

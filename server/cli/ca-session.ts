@@ -175,13 +175,17 @@ export function saveChain(file: string, { certificates, lists }: Proposal): void
 
 /** Sends files to the running server, which replicates them. */
 export async function publish({ config, ca }: CaCommand, files: readonly NewFile[]): Promise<void> {
-  if (files.some(({ pem, key = '' }) => pem.length + key.length > LIMITS.caFileLength)) {
+  if (!files.every(canReplicate)) {
     throw new CaError(
-      'a certificate or CRL is too large to replicate; leave out the CRL, or use a key type with ' +
-        'smaller keys and signatures',
+      `a certificate or CRL is too large to replicate (over ${LIMITS.caFileLength} characters); ` +
+        "leave the root's CRL out of an import, or start a new one with akamu ca new-root",
     );
   }
   for (const file of files) read(await askAdmin(config, 'POST', filesPath(ca), file), 'file');
+}
+
+export function canReplicate({ pem, key = '' }: NewFile): boolean {
+  return pem.length + key.length <= LIMITS.caFileLength;
 }
 
 export function installedText({ ca, notAfterMs, hasNewKey, delayMs, file }: Installed): string {
@@ -223,9 +227,15 @@ export async function laterFiles({
   config,
   ca,
 }: CaCommand): Promise<readonly LaterFile[] | undefined> {
+  const files: LaterFile[] = [];
   try {
-    return read<{ files: LaterFile[] }>(await askAdmin(config, 'GET', filesPath(ca)), 'files')
-      .files;
+    for (let query = ''; ; ) {
+      const response = await askAdmin(config, 'GET', filesPath(ca) + query);
+      const page = read<{ files: LaterFile[]; next?: string | null }>(response, 'files');
+      files.push(...page.files);
+      if (!page.next) return files;
+      query = `?after=${encodeURIComponent(page.next)}`;
+    }
   } catch (error) {
     if (error instanceof AdminFailure && error.isDown) return undefined;
     throw error;

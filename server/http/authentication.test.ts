@@ -104,17 +104,23 @@ function allBut(status: number, others: Walk = {}): Walk {
 
 const asHost = (node: Member) => (target: string, method: string) => node.asHost(method, target);
 
-const GRANTS_ACCESS = [
+const NEED_CREDENTIALS = [
   'POST /admin/operators',
+  'PUT /admin/operators/{operator}',
+  'POST /admin/operators/{operator}/token',
+  'POST /admin/operators/{operator}/disable',
+  'DELETE /admin/operators/{operator}',
   'POST /admin/certs/sign',
   'POST /admin/certs/preview',
   'POST /admin/certs/create',
+  'POST /admin/ca/{ca}/files',
   'POST /admin/gossip/register',
+  'POST /admin/gossip/remove',
   'POST /admin/gossip/secret',
 ];
 
-test('before the first operator, local programs can use every route that grants no access', async () => {
-  assert.equal(await walk(a), allBut(200, { 403: GRANTS_ACCESS }));
+test('before the first operator, local programs cannot grant access, or change a CA or the cluster', async () => {
+  assert.equal(await walk(a), allBut(200, { 403: NEED_CREDENTIALS }));
   assert.equal(await walk(a, asHost(a)), allBut(200));
   assert.equal(await walk(a, () => bearer(newToken().text)), allBut(401));
   assert.equal(await walk(a, () => ({ Origin: a.url })), allBut(401));
@@ -125,7 +131,7 @@ test('a node that is still joining shows them only its place in the cluster', as
   const joining = await Member.start({ directory, name: 'joining', gossip: { peers } });
   try {
     const open = ['GET /admin/gossip/status', 'GET /admin/gossip/identity'];
-    assert.equal(await walk(joining), allBut(503, { 200: open, 403: GRANTS_ACCESS }));
+    assert.equal(await walk(joining), allBut(503, { 200: open, 403: NEED_CREDENTIALS }));
     assert.equal(await walk(joining, asHost(joining)), allBut(200));
   } finally {
     await joining.close();

@@ -32,12 +32,11 @@ import { caAddresses, heirAddresses } from './ca-addresses.ts';
 import { localCopy, sharedCopy } from './ca-copies.ts';
 import { hostOf } from './own-certificate.ts';
 import type { Authorities } from './policy.ts';
+import { scanRecords } from './scan-records.ts';
 import { databaseName, openReader } from './store.ts';
 
 /** The metadata entry `ca/ID` holds a CA's key IDs, separated by spaces. */
 const FACT = 'ca/';
-/** Records per query. */
-const PAGE = 500;
 
 export type CaFiles = readonly CaFile[];
 
@@ -73,7 +72,9 @@ export async function openAuthorities(
 
 /** All certificates and root CRLs added to any CA since it was created. */
 export async function readCaFiles(store: Pick<Store, 'select'>): Promise<CaFiles> {
-  return (await store.select({ kind: 'ca-file', limit: PAGE })).map(caFileIn);
+  const files: CaFile[] = [];
+  for await (const record of scanRecords(store, 'ca-file')) files.push(caFileIn(record));
+  return files;
 }
 
 /** The same for a stopped node, without creating, locking or migrating its database. */
@@ -150,13 +151,10 @@ async function forgottenKeyIds(
   store: Store,
 ): Promise<ReadonlySet<string> | undefined> {
   if (existsSync(keyFile) || existsSync(certFile)) return undefined;
-  let afterId = '';
-  for (;;) {
-    const page = await store.select({ kind: 'certificate', afterId, limit: PAGE });
-    if (page.some((record) => certificateSpec(record).ca === id)) return new Set();
-    if (page.length < PAGE) return undefined;
-    afterId = page.at(-1)!.id;
+  for await (const record of scanRecords(store, 'certificate')) {
+    if (certificateSpec(record).ca === id) return new Set();
   }
+  return undefined;
 }
 
 function openOne(

@@ -6,6 +6,7 @@ import type { Driver } from '../../io/driver/driver.ts';
 import { toPem } from '../../io/files/pem.ts';
 import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import type { Log } from '../../io/log.ts';
+import { readableCertificates } from '../ca/chain-record.ts';
 import type { KeyCopy } from '../ca/maker.ts';
 import { copyOf } from '../ca/replaced-key.ts';
 import type { Authorities } from './policy.ts';
@@ -13,9 +14,12 @@ import type { Authorities } from './policy.ts';
 /** The metadata entry `ca-key/ID` holds this node's copy, as JSON. */
 const LOCAL = 'ca-key/';
 
-/** The copy that a node has shared, if any. */
+/** The copy that a node has shared, if any. The database may hold other text under its name. */
 export function sharedCopy(id: string, files: readonly CaFile[]): KeyCopy | undefined {
-  return files.filter(({ ca }) => ca === sharedName(id)).sort((a, b) => a.atMs - b.atMs)[0];
+  return files
+    .filter(({ ca, key }) => ca === sharedName(id) && key !== undefined)
+    .sort((a, b) => a.atMs - b.atMs)
+    .find((file) => readableCertificates(file).length > 0);
 }
 
 export function localCopy(id: string, meta: ReadonlyMap<string, string>): KeyCopy | undefined {

@@ -9,10 +9,11 @@ import { type Member, until } from './member.ts';
 export const INTERVAL_SECS = 1;
 
 export async function remove(at: Member, node: string): Promise<void> {
-  const response = await fetch(`${at.url}/admin/gossip/remove`, {
+  const [path, body] = ['/admin/gossip/remove', JSON.stringify({ node })];
+  const response = await fetch(at.url + path, {
     method: 'POST',
-    headers: { 'Content-Type': 'application/json' },
-    body: JSON.stringify({ node }),
+    headers: { 'Content-Type': 'application/json', ...at.asHost('POST', path, body) },
+    body,
   });
   assert.is(response.status, 200, await response.text());
 }

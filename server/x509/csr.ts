@@ -93,6 +93,11 @@ export function splitCsr(der: Uint8Array): SignedCsr {
   return { info, algorithm, signature };
 }
 
+/** The CSR's SubjectPublicKeyInfo, unverified. Throws Refusal or DerError. */
+export function readCsrSpki(der: Uint8Array): Uint8Array {
+  return parseInfo(splitCsr(der).info.content).spki;
+}
+
 /** The CSR's key, if it is allowed in a certificate and has signed the CSR. Throws Refusal. */
 export function provenKey(
   { info, signature }: SignedCsr,

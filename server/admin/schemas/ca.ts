@@ -80,6 +80,7 @@ const CA_FILE = object<CaFile>('CaFile', 'A certificate or CRL signed by the roo
 
 export const CA_FILES: Schema = object('CaFiles', 'Files added to the CA since it was created.', {
   files: list(CA_FILE, 'Certificates and CRLs.'),
+  next: nullable(text('Pass this as `after` to get the next page. Null on the last page.')),
 });
 
 export const ADDED_CA_FILE: Schema = object('AddedCaFile', 'The file is stored.', {
