@@ -49,6 +49,7 @@ export class NodeListeners {
   readonly #refusals: Refusals;
   readonly #acmeTls: ListenerTls | undefined;
   readonly #adminTls: AdminTls;
+  #addresses: ReturnType<typeof openListeners> | undefined;
 
   constructor(node: ServerNode) {
     const { config, engine, metrics, log } = node;
@@ -74,9 +75,10 @@ export class NodeListeners {
     };
   }
 
-  /** Starts listening and returns the addresses in use. */
+  /** Starts listening, unless it already does, and returns the addresses in use. */
   open(): ReturnType<typeof openListeners> {
-    return openListeners(this.#node.config, this.servers);
+    this.#addresses ??= openListeners(this.#node.config, this.servers);
+    return this.#addresses;
   }
 
   /** Stops renewing the listeners' TLS certificates. */

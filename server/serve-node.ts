@@ -143,8 +143,9 @@ export class ServerNode {
     return [...this.channels(), syslogChannel(auditSyslog, this.#outbound.to('syslog'))];
   };
 
-  async start(): Promise<void> {
-    await this.engine.start();
+  /** See `Engine.start`. */
+  async start(beforeWait?: () => Promise<void>): Promise<void> {
+    await this.engine.start(beforeWait);
     await rememberAuthorities(this.store, this.authorities);
     await this.secret.remember(this.store, this.log);
     const ids = this.config.ca.map(({ id }) => id);
@@ -221,6 +222,7 @@ export class ServerNode {
         watch: watchCore(this.metrics),
         cluster: this.#clusterOptions(),
         recordDir: config.debug.recordDir,
+        unlimitedStarts: config.debug.unlimitedStarts,
       },
       this.#policy,
     );

@@ -266,6 +266,30 @@ test('a stopping node fails /readyz but keeps serving, until a second signal', a
   await withServer('127.0.0.1:0', end, `${ADMIN}[server]\nshutdown_delay_secs = 300\n`);
 });
 
+test('a cluster node with no start left waits, alive but not ready, until it is stopped', async () => {
+  const [port] = await freeStablePorts(1);
+  const end = async (first: ChildProcess, log: () => string, file: string): Promise<void> => {
+    await until(() => log().includes('node: listening'), log);
+    first.kill('SIGKILL');
+    await exitOf(first);
+    const database = connectSqlite(join(dirname(file), 'data/akamu.db'));
+    database.exec(`UPDATE meta SET value = '0 ${Date.now()}' WHERE key = 'start-budget'`);
+    database.close();
+    const again = launch(dirname(file));
+    try {
+      await until(() => again.log().includes('restarted too often'), again.log);
+      assert.is((await fetch(`http://127.0.0.1:${port}/healthz`)).status, 200);
+      const ready = await fetch(`http://127.0.0.1:${port}/readyz`);
+      assert.match(await ready.text(), 'not ready: restarted too often; waiting to start');
+      again.child.kill('SIGTERM');
+      assert.is(await exitOf(again.child), 0);
+    } finally {
+      again.child.kill('SIGKILL');
+    }
+  };
+  await withServer('127.0.0.1:0', end, `${ADMIN.replace(':0', `:${port}`)}[gossip]\n`);
+});
+
 const WITH_CA_LISTENER = `ca_listen_addr = "127.0.0.1:0"\n${ADMIN}`;
 
 /** Tests that leave the server running share one. */

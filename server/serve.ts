@@ -1,5 +1,6 @@
 // The composition root of `akamu serve`: starts the node, its background tasks and its listeners,
-// and stops them in order. Nothing listens before the node can answer, and the database closes last.
+// and stops them in order. Nothing listens before the node can answer, unless its start has to wait.
+// The database closes last.
 
 import { setFlagsFromString } from 'node:v8';
 import type { Config, LoadResult } from '../io/config/index.ts';
@@ -51,7 +52,12 @@ async function run(node: ServerNode, signals: Signals): Promise<void> {
   const tasks = new BackgroundTasks(node);
   const stopWatchingShortage = watchShortage(Object.values(listeners.servers), node.log);
   try {
-    await node.start();
+    await node.start(async () => {
+      // Otherwise a liveness probe or a start timeout would kill the process while it waits.
+      await listeners.open();
+      signals.onHangUp = () => void node.reload();
+      node.serviceManager.ready();
+    });
     await tasks.start();
     await listenUntilStopped(node, listeners, signals);
   } finally {

@@ -39,6 +39,9 @@ export const LIMITS = {
   removedMembers: 1024,
   /** New incarnations that one process takes after lost writes. Then it skips numbers instead. */
   incarnationsPerProcess: 32,
+  /** A cluster node may start this often without waiting, and earns one more start per interval. */
+  freeStarts: 100,
+  startIntervalMs: 300_000,
   /** Characters in a node's URL. */
   nodeUrlLength: 512,
   /** Characters in a node's KEM key, and in its certificate. */

@@ -12,6 +12,7 @@ import type { Primitives } from '../../core/contract/primitives.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import type { GossipOptions } from '../../core/gossip/gossip.ts';
 import type { Feature } from '../../core/gossip/protocol.ts';
+import { planStart, type StartBudget } from '../../core/gossip/start-budget.ts';
 import type { Unavailable } from '../../core/host/ports.ts';
 import { fromBase64Url, toHex } from '../../core/lib/bytes.ts';
 import { Node } from '../../core/node.ts';
@@ -46,6 +47,7 @@ import type { OwnCertificate } from './own-certificate.ts';
 import { type Authorities, authorityOf } from './policy.ts';
 import { createRotation, type KeyRotation } from './rotation.ts';
 import { SecretRotation } from './secret-rotation.ts';
+import { loadStartBudget, saveStartBudget } from './start-budget.ts';
 import { TokenWatch } from './token-watch.ts';
 
 /** The interface of a running node for operators and jobs. */
@@ -97,6 +99,8 @@ export interface EngineOptions {
   readonly cluster: ClusterOptions | undefined;
   /** Where the flight recorder writes; undefined: nothing is recorded. */
   readonly recordDir: string | undefined;
+  /** Lifts the limit on how often a cluster node starts. */
+  readonly unlimitedStarts?: boolean;
 }
 
 interface Running {
@@ -110,6 +114,8 @@ interface Running {
 
 /** Delays between attempts to reopen the database. The last one repeats. */
 const RETRY_MS = [100, 500, 1000, 2000, 5000] as const;
+/** A cluster node that fails sooner after a recovery keeps backing off, to save its starts. */
+const STABLE_MS = 10_000;
 /** How often the database is checked, so that even an idle node notices losing it. */
 const CHECK_MS = 2_000;
 
@@ -118,7 +124,10 @@ export class Engine {
   #policy: Policy;
   #running: Running | undefined;
   #isStopping = false;
-  #closed = false;
+  readonly #closed = new AbortController();
+  /** Attempts to reopen the database, since the node last ran stably. */
+  #attempts = 0;
+  #recoveredMs = 0;
   readonly #handover = new Handover();
   /** The server's own certificates that are not in the database yet. */
   readonly #unrecorded: OwnCertificate[] = [];
@@ -138,9 +147,12 @@ export class Engine {
     this.#tokens = new TokenWatch(options.authorities, request, options.log);
   }
 
-  /** Opens the database for the first time. Rejects without retrying: an operator is watching. */
-  async start(): Promise<void> {
-    await this.#begin({ mustExist: false });
+  /**
+   * Opens the database for the first time. Rejects without retrying: an operator is watching.
+   * Calls `beforeWait` if the node has started too often, and has to wait for minutes.
+   */
+  async start(beforeWait?: () => Promise<void>): Promise<void> {
+    await this.#begin({ mustExist: false }, beforeWait);
     this.#checks = setInterval(() => this.#check(), CHECK_MS).unref();
   }
 
@@ -274,7 +286,7 @@ export class Engine {
 
   /** Finishes acknowledged work and closes the database. */
   async close(): Promise<void> {
-    this.#closed = true;
+    this.#closed.abort();
     clearInterval(this.#checks);
     const running = this.#running;
     this.#running = undefined;
@@ -295,10 +307,14 @@ export class Engine {
     }
   }
 
-  async #begin(options: { readonly mustExist: boolean }): Promise<void> {
+  async #begin(
+    options: { readonly mustExist: boolean },
+    beforeWait?: () => Promise<void>,
+  ): Promise<void> {
     const store = await this.#options.open(options);
     let membership: Membership | undefined;
     try {
+      const budget = await this.#awaitStart(store, beforeWait);
       const { cluster, secret } = this.#options;
       const running = (): Running | undefined => {
         return this.#running?.store === store ? this.#running : undefined;
@@ -309,7 +325,7 @@ export class Engine {
           died: (error) => running()?.driver.fail(error),
           outdated: (later) => running()?.rotation?.renew(later),
         }));
-      await this.#beginOn(store, membership);
+      await this.#beginOn(store, membership, budget);
     } catch (error) {
       // Their threads would keep the process alive after a failed start.
       await leave(membership);
@@ -318,10 +334,37 @@ export class Engine {
     }
   }
 
-  async #beginOn(store: Store, membership: Membership | undefined): Promise<void> {
+  /** Waits until the node may take a new origin. Returns the budget that is left once it has. */
+  async #awaitStart(
+    store: Store,
+    beforeWait?: () => Promise<void>,
+  ): Promise<StartBudget | undefined> {
+    const { cluster, unlimitedStarts, log } = this.#options;
+    if (cluster === undefined || unlimitedStarts) return undefined;
+    const { waitMs, waiting, started } = planStart(await loadStartBudget(store), Date.now());
+    if (waitMs === 0) return started;
+    await saveStartBudget(store, waiting);
+    this.#fault = 'restarted too often; waiting to start';
+    this.#reason = `the wait ends at ${new Date(started.atMs).toISOString()}`;
+    await beforeWait?.();
+    log.warn('node', 'this node has restarted too often; waiting before it starts', {
+      secs: Math.ceil(waitMs / 1000),
+      fix: 'look for the cause of the restarts earlier in this log',
+    });
+    await sleep(waitMs, undefined, { signal: this.#closed.signal });
+    return started;
+  }
+
+  async #beginOn(
+    store: Store,
+    membership: Membership | undefined,
+    budget: StartBudget | undefined,
+  ): Promise<void> {
     const { authorities, primitives, validator, log, audited, watch } = this.#options;
     const boot = new Uint8Array(randomBytes(4));
     const identity = await loadIdentity(store, toHex(boot), membership?.descriptor.node);
+    // As late as possible: an attempt that fails before this takes no origin, and is free.
+    if (budget !== undefined) await saveStartBudget(store, budget);
     const { secret } = this.#options;
     const notices = new Notices(log);
     const { node, door } = this.#makeNode(toHex(boot), {
@@ -358,7 +401,7 @@ export class Engine {
       watch,
       fail: (error) => this.#recover(error),
     });
-    if (this.#closed) {
+    if (this.#closed.signal.aborted) {
       await leave(membership);
       await store.close();
       return;
@@ -420,16 +463,21 @@ export class Engine {
   async #restart(failed: Running | undefined): Promise<void> {
     await leave(failed?.membership);
     await failed?.store.close().catch(() => {});
-    for (let attempt = 0; !this.#closed; attempt++) {
-      const delayMs = RETRY_MS[Math.min(attempt, RETRY_MS.length - 1)]!;
+    const isStable = performance.now() - this.#recoveredMs >= STABLE_MS;
+    if (isStable || this.#options.cluster === undefined) this.#attempts = 0;
+    const { signal } = this.#closed;
+    while (!signal.aborted) {
+      const delayMs = RETRY_MS[Math.min(this.#attempts++, RETRY_MS.length - 1)]!;
       // Unreferenced, so that the timer does not keep an otherwise finished process alive.
       await sleep(delayMs, undefined, { ref: false });
-      if (this.#closed) return;
+      if (signal.aborted) return;
       try {
         await this.#begin({ mustExist: true });
+        this.#recoveredMs = performance.now();
         this.#options.log.info('node', 'recovered');
         return;
       } catch (error) {
+        if (signal.aborted) return;
         this.#fault = 'cannot open the database; retrying';
         this.#reason = messageOf(error);
         this.#options.log.error('node', 'cannot open the database', { reason: this.#reason });

@@ -291,4 +291,5 @@ export interface LogConfig {
 
 export interface DebugConfig {
   readonly recordDir: string | undefined;
+  readonly unlimitedStarts: boolean;
 }

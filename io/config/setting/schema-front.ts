@@ -444,6 +444,13 @@ export const LOG: Keys<LogConfig> = {
 };
 
 export const DEBUG: Keys<DebugConfig> = {
+  unlimited_starts: {
+    type: 'flag',
+    default: false,
+    doc: 'Let a cluster node restart any number of times without waiting. For crash tests.',
+    breaks:
+      "A crash loop can then fill the cluster's version vectors in days, and stop replication.",
+  },
   record_dir: {
     type: 'text',
     format: 'path',

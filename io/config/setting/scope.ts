@@ -74,7 +74,7 @@ const SCOPES: Table = {
     perNode: 'smtp_url',
   },
   log: { perNode: 'level format' },
-  debug: { perNode: 'record_dir' },
+  debug: { perNode: 'record_dir unlimited_starts' },
 };
 
 /** Full names, such as `server.challenge_types` and `ca.*.validity_days`. */

@@ -1,0 +1,37 @@
+// How an engine on SQLite deals with a database that fails.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { LIMITS } from '../../core/lib/limits.ts';
+import type { Driver } from '../../io/driver/driver.ts';
+import type { Store } from '../../io/store/store.ts';
+import type { PeerSide } from '../peer/endpoints.ts';
+import type { Member } from '../testing/member.ts';
+import { withMembers } from '../testing/members.ts';
+import type { OperatorSide } from './engine.ts';
+import { saveStartBudget } from './start-budget.ts';
+
+function storeOf({ engine }: Member): Store {
+  return (engine.operator() as OperatorSide).records as Store;
+}
+
+function fail({ engine }: Member): void {
+  ((engine.gossip() as PeerSide).driver as Driver).fail(new Error('injected'));
+}
+
+test('a recovery costs a start, and waits until one has been earned', async () => {
+  await withMembers(async (start) => {
+    const member = await start('a', { gossip: {} });
+    // A time in the future earns nothing, however slowly this test runs.
+    const budget = { creditMs: LIMITS.startIntervalMs - 50, atMs: 2 * Date.now() };
+    await saveStartBudget(storeOf(member), budget);
+    fail(member);
+    await member.logged(/WARN node: this node has restarted too often; .* secs=1 /);
+    await member.logged(/INFO node: recovered/);
+    fail(member);
+    await member.logged(/WARN node: this node has restarted too often; .* secs=\d{3} /);
+    assert.is(member.engine.fault, 'restarted too often; waiting to start');
+  });
+});
+
+test.run();
