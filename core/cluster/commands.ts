@@ -77,9 +77,10 @@ function memberStatus(
   const { answeredMonoMs, agrees, origin } = cluster.peers.statusOf(node);
   const seen = rounds.seenBy(node);
   const ours = vectorOf(state);
-  const reachable = answeredMonoMs === undefined ? null : rounds.isReachable(node);
+  const blocked = cluster.peers.blocked(node, tx.now.monoMs) ?? null;
+  const reachable = answeredMonoMs === undefined ? null : cluster.peers.canCall(node);
   // An unreachable peer may have written since, so an earlier match proves nothing.
-  const isEqual = agrees === true && reachable === true;
+  const isEqual = agrees === true && reachable !== null && rounds.isAnswering(node);
   return {
     node,
     url: membership.urlOf(node),
@@ -87,6 +88,8 @@ function memberStatus(
     protocol: membership.announcements.of(node).protocol,
     /** Null if it has not responded since startup. */
     reachable,
+    /** The direction in which calls fail, if those in the other direction work. */
+    blocked,
     lastExchangeMs: answeredMonoMs === undefined ? null : tx.now.monoMs - answeredMonoMs,
     /** As of the last sync: events that it lacks (`there`) and that this node lacks (`here`). */
     lagEvents: seen === undefined ? null : { there: lag(ours, seen), here: lag(seen, ours) },

@@ -102,7 +102,7 @@ export class Acknowledgements {
   /** Ends the answers that cannot be confirmed in time, and pushes for the others. */
   flush(monoMs: number, out: Effects): void {
     if (this.#waiting.size === 0) return;
-    const reachable = this.#membership.peers.filter((peer) => this.#rounds.isReachable(peer));
+    const reachable = this.#membership.peers.filter((peer) => this.#rounds.isAnswering(peer));
     for (const [request, { sinceMonoMs }] of this.#waiting) {
       if (reachable.length === 0) this.#giveUp(request, 'no peer is reachable', monoMs, out);
       else if (monoMs >= sinceMonoMs + LIMITS.acknowledgeMs)

@@ -58,8 +58,16 @@ export type NetworkInput =
       readonly from: string;
       readonly ask: Json;
       readonly push: Json | null;
+      /** The sender cannot call this node, so this node has fetched the request. */
+      readonly isReversed?: boolean;
     }
-  | { readonly kind: 'sync-response'; readonly from: string; readonly page: Json }
+  | {
+      readonly kind: 'sync-response';
+      readonly from: string;
+      readonly page: Json;
+      /** This node cannot call the sender, which has fetched the request instead. */
+      readonly isReversed?: boolean;
+    }
   | { readonly kind: 'unreachable'; readonly peer: string; readonly reason: string }
   /** `url` is the one that this node called, or null if the peer called. */
   | { readonly kind: 'handshake'; readonly url: string | null; readonly descriptor: NodeDescriptor }
@@ -127,6 +135,16 @@ export interface Sync {
   readonly reason: 'round' | 'news' | 'removal';
 }
 
+/** A sync request or response has been handled. */
+export interface Synced {
+  readonly kind: 'synced';
+  readonly peer: string;
+  readonly isResponse: boolean;
+  /** The side that responds made the call (core/host/reverse-sync.ts). */
+  readonly isReversed: boolean;
+  readonly result: SyncResult;
+}
+
 /** Inputs that read records. */
 export type StoreInput =
   | NetworkInput
@@ -160,12 +178,7 @@ export type MemoryInput =
   | { readonly kind: 'configure'; readonly peers: readonly string[] }
   | { readonly kind: 'settings'; readonly settings: Fingerprints }
   | { readonly kind: 'committed'; readonly records: readonly Record[]; readonly isMerge: boolean }
-  | {
-      readonly kind: 'synced';
-      readonly peer: string;
-      readonly isResponse: boolean;
-      readonly result: SyncResult;
-    }
+  | Synced
   | {
       readonly kind: 'identified';
       readonly url: string | null;

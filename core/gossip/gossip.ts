@@ -33,6 +33,7 @@ import type {
   MemoryInput,
   Store,
   StoreInput,
+  Synced,
   SyncResult,
   Validator,
 } from './contract.ts';
@@ -80,8 +81,11 @@ export class Gossip {
   readonly hash: KeyedHash;
   // Views of the state. Only `step` changes it.
   readonly membership: MembershipView;
-  readonly rounds: Pick<Rounds, 'seenBy' | 'isReachable' | 'live'>;
-  readonly peers: Pick<Peers, 'statusOf' | 'isLegacy' | 'isAvailable' | 'syncedMonoMs'>;
+  readonly rounds: Pick<Rounds, 'seenBy' | 'isReachable' | 'isAnswering' | 'live'>;
+  readonly peers: Pick<
+    Peers,
+    'statusOf' | 'isLegacy' | 'canCall' | 'blocked' | 'isAvailable' | 'syncedMonoMs'
+  >;
   readonly acknowledgements: Pick<Acknowledgements, 'mustWait'>;
   readonly #acks: Acknowledgements;
   readonly #membership: Membership;
@@ -164,7 +168,7 @@ export class Gossip {
         this.#committed(node, input.records, input.isMerge, out);
         break;
       case 'synced':
-        this.#synced(input.peer, input.isResponse, input.result, monoMs, out);
+        this.#synced(input, monoMs, out);
         break;
       case 'hold':
         this.#acks.hold(input.request, input.dots, monoMs, out);
@@ -291,7 +295,8 @@ export class Gossip {
     if (isRemoved && !isResponse) return;
     const result = isRemoved ? REJECTED : this.#receive(store, input, out);
     if (result.followUp === 'reject') out.log('warn', 'rejected invalid data from peer', { peer });
-    out.afterCommit({ kind: 'synced', peer, isResponse, result });
+    const isReversed = 'isReversed' in input && input.isReversed === true;
+    out.afterCommit({ kind: 'synced', peer, isResponse, isReversed, result });
   }
 
   #receive(store: Store, input: Extract<Message, { from: string }>, out: Effects): SyncResult {
@@ -393,20 +398,16 @@ export class Gossip {
       this.#rounds.hurry(now.monoMs);
   }
 
-  #synced(
-    peer: string,
-    isResponse: boolean,
-    result: SyncResult,
-    monoMs: number,
-    out: Effects,
-  ): void {
+  #synced(synced: Synced, monoMs: number, out: Effects): void {
+    const { peer, isResponse, isReversed, result } = synced;
     const { followUp, clockMs, gain } = result;
+    if (isReversed && isResponse) out.mark('a sync was reversed');
     if (followUp === 'again' || followUp === 'rest') this.#votes.hear(peer, clockMs, monoMs);
     const before = this.#peers.statusOf(peer).origin;
     if (before !== undefined && before !== (result.origin ?? before))
       this.#membership.restarted(peer);
-    this.#heard(peer, isResponse, monoMs, out);
-    this.#peers.synced(peer, isResponse, result, monoMs, out);
+    this.#heard(peer, isResponse && !isReversed, monoMs, out);
+    this.#peers.synced(synced, monoMs, out);
     this.#acks.heard(peer, isResponse, result.stored, out);
     if (gain === undefined) return;
     this.#bootstrap.brought(gain.kinds);
@@ -431,11 +432,11 @@ export class Gossip {
   }
 
   /** A message shows that its sender is alive, and may show that its predecessor is not. */
-  #heard(peer: string, isResponse: boolean, monoMs: number, out: Effects): void {
+  #heard(peer: string, isAtItsUrl: boolean, monoMs: number, out: Effects): void {
     const membership = this.#membership;
     if (membership.replaced.has(peer))
       out.push({ kind: 'queue', input: { kind: 'reinstate', node: peer } });
-    membership.heard(peer, monoMs, isResponse ? membership.urlOf(peer) : undefined);
+    membership.heard(peer, monoMs, isAtItsUrl ? membership.urlOf(peer) : undefined);
     const silenceMs = LIMITS.silentTurns * this.#rounds.rotationMs;
     for (const node of membership.overdue(peer, monoMs, silenceMs))
       out.push({ kind: 'queue', input: { kind: 'replace', node, successor: peer } });

@@ -5,7 +5,7 @@
 import { LIMITS } from '../lib/limits.ts';
 import type { Now } from '../lib/time.ts';
 import { Barrier } from './barrier.ts';
-import type { Sync, SyncResult } from './contract.ts';
+import type { Sync, Synced } from './contract.ts';
 import type { Effects } from './effects.ts';
 import type { Membership } from './membership.ts';
 import type { Rounds } from './rounds.ts';
@@ -16,7 +16,13 @@ export interface PeerStatus {
   readonly agrees?: boolean | undefined;
   /** Its current origin, which changes when it restarts. */
   readonly origin?: string | undefined;
+  /** Whether our last sync with it, and its last sync with us, had to be reversed. */
+  readonly isOursReversed?: boolean | undefined;
+  readonly isTheirsReversed?: boolean | undefined;
 }
+
+/** The calls that fail on a one-way link: this node's to the peer, or the peer's to this node. */
+export type Blocked = 'outgoing' | 'incoming';
 
 const UNKNOWN: PeerStatus = {};
 /** A wall clock that moves this far from the monotonic one between two ticks has been set. */
@@ -54,9 +60,23 @@ export class Peers {
     return this.#legacy.has(peer) && this.#legacy.get(peer) === this.statusOf(peer).origin;
   }
 
+  /** Whether our own calls get through. If they do not, syncs may still work in reverse. */
+  canCall(peer: string): boolean {
+    return this.#rounds.isAnswering(peer) && !this.statusOf(peer).isOursReversed;
+  }
+
+  /** The direction in which calls fail while those in the other direction work. */
+  blocked(peer: string, monoMs: number): Blocked | undefined {
+    const { isOursReversed, isTheirsReversed } = this.statusOf(peer);
+    if (!this.#rounds.isAnswering(peer))
+      return this.#rounds.onlyCallsUs(peer, monoMs) ? 'outgoing' : undefined;
+    if (isOursReversed) return 'outgoing';
+    return isTheirsReversed ? 'incoming' : undefined;
+  }
+
   /** Whether a member can be expected to answer a call of the application. */
   isAvailable(peer: string): boolean {
-    return this.#rounds.isReachable(peer) && !this.#unresponsive.has(peer) && !this.isLegacy(peer);
+    return this.canCall(peer) && !this.#unresponsive.has(peer) && !this.isLegacy(peer);
   }
 
   heard(peer: string, monoMs: number): void {
@@ -93,13 +113,7 @@ export class Peers {
   }
 
   /** Takes in the result of a request or a response, and syncs again if the peer has more. */
-  synced(
-    peer: string,
-    isResponse: boolean,
-    result: SyncResult,
-    monoMs: number,
-    out: Effects,
-  ): void {
+  synced({ peer, isResponse, isReversed, result }: Synced, monoMs: number, out: Effects): void {
     const { followUp, seen, agrees, origin, protocol } = result;
     if (this.#membership.announcements.isDowngrade(peer, protocol))
       out.push({ kind: 'queue', input: { kind: 'retract', peer, protocol } });
@@ -123,10 +137,14 @@ export class Peers {
         answeredMonoMs: isResponse ? monoMs : before.answeredMonoMs,
         agrees: agrees ?? before.agrees,
         origin: origin ?? before.origin,
+        isOursReversed: isResponse ? isReversed : before.isOursReversed,
+        isTheirsReversed: isResponse ? before.isTheirsReversed : isReversed,
       });
     }
-    // Even a passive node does this, so that it gets what does not fit into one push.
-    if ((followUp === 'again' || isStale) && this.#rounds.ask(peer, monoMs)) this.sync(peer, out);
+    // Even a passive node does this, so that it gets what does not fit into one push, and finds out
+    // that a peer answers again.
+    const isDue = followUp === 'again' || isStale || !this.#rounds.isAnswering(peer);
+    if (isDue && this.#rounds.ask(peer, monoMs)) this.sync(peer, out);
   }
 
   /** Queues a sync that `rounds` has marked as in flight. */

@@ -159,9 +159,25 @@ export class Rounds {
     this.#rotation = this.#rotation.filter((name) => wanted.has(name));
   }
 
-  /** True if the last request to a peer did not fail, or it has been heard from since. */
+  /** True if a peer is answering, or has been heard from since the last request failed. */
   isReachable(name: string): boolean {
     return this.#peers.get(name)?.failures === 0;
+  }
+
+  /** True if the last request to a peer did not fail. Its own calls prove nothing about ours. */
+  isAnswering(name: string): boolean {
+    return this.#peers.has(name) && this.#peers.get(name)!.goneMonoMs === undefined;
+  }
+
+  /** Whether a peer keeps calling this node, although our requests to it get no response. */
+  onlyCallsUs(name: string, monoMs: number): boolean {
+    if (!this.live(monoMs).includes(name)) return false;
+    const {
+      isRefused,
+      heardMonoMs,
+      goneMonoMs = Number.POSITIVE_INFINITY,
+    } = this.#peers.get(name)!;
+    return !isRefused && heardMonoMs! > goneMonoMs;
   }
 
   /** How long an unreachable peer has been failing. */

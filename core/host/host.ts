@@ -8,7 +8,7 @@ import type { IssueAnswer } from '../contract/issuance.ts';
 import type { ValidationResult } from '../contract/validation.ts';
 import { unreachable } from '../lib/assert.ts';
 import { InFlight } from '../lib/in-flight.ts';
-import type { Json } from '../lib/json.ts';
+import { isJsonObject, type Json } from '../lib/json.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { Command, Input, ResultOf } from '../modules.ts';
 import type { Failed } from '../runtime/commit-log.ts';
@@ -17,6 +17,8 @@ import { Executor, type StateMachine } from '../runtime/executor.ts';
 import type { Result } from '../runtime/result.ts';
 import { inputOf, type PeerRequest } from './peer-calls.ts';
 import type { HostPorts, Unavailable } from './ports.ts';
+import { ReversePoller } from './reverse-poller.ts';
+import { ReverseSync, type SyncCall } from './reverse-sync.ts';
 
 /** Receives undefined if the node stopped before it could respond. */
 export type Answered<T = WebResponse> = (answer: T | undefined) => void;
@@ -47,11 +49,15 @@ export class Host {
   readonly #exchanges: Exchanges<{ readonly answer: Json }>;
   /** The open exchanges whose replies carry votes. */
   readonly #polls = new Set<number>();
+  readonly #reverse: ReverseSync;
+  readonly #poller: ReversePoller;
   #withholdsVotes = false;
 
   constructor(node: StateMachine<Input, Effect>, ports: HostPorts) {
     this.#ports = ports;
     this.#exchanges = new Exchanges(ports.startTimer, LIMITS.peerRequests);
+    this.#reverse = new ReverseSync(ports);
+    this.#poller = new ReversePoller(ports, (request, ended) => this.#exchange(request, ended));
     const table = { waits: waitsForDisk, perform: (effect: Effect) => this.#perform(effect) };
     this.executor = new Executor(node, table, {
       ...ports,
@@ -90,6 +96,30 @@ export class Host {
 
   /** Passes the request of an admitted peer to the node. */
   serve(request: PeerRequest, ended: Ended<{ readonly answer: Json }>): void {
+    if (request.kind !== 'sync-request') {
+      this.#exchange(request, ended);
+      return;
+    }
+    const { from, ask, push } = request;
+    if (isJsonObject(ask) && 'reverse' in ask)
+      this.#reverse.poll(from, ask['reverse'], push, ended);
+    else
+      this.#exchange(request, (outcome) => {
+        if (typeof outcome === 'string') ended(outcome);
+        else ended({ answer: this.#reverse.withInvitation(from, outcome.answer) });
+      });
+  }
+
+  /** Accepts no more inputs, and ends all open requests without a response. */
+  stop(): void {
+    this.executor.stop();
+    for (const answered of this.#requests.takeAll()) answered(undefined);
+    this.#exchanges.stop();
+    this.#reverse.stop();
+    this.#poller.stop();
+  }
+
+  #exchange(request: PeerRequest, ended: Ended<{ readonly answer: Json }>): void {
     let opened = 0;
     const begin = (exchange: number): void => {
       opened = exchange;
@@ -100,13 +130,6 @@ export class Host {
       this.#polls.delete(opened);
       ended(outcome);
     });
-  }
-
-  /** Accepts no more inputs, and ends all open requests without a response. */
-  stop(): void {
-    this.executor.stop();
-    for (const answered of this.#requests.takeAll()) answered(undefined);
-    this.#exchanges.stop();
   }
 
   #perform(effect: Effect): void {
@@ -129,6 +152,8 @@ export class Host {
         ports.read(effect, (loaded) => this.submit({ kind: 'loaded', load: effect.load, loaded }));
         break;
       case 'send-sync':
+        this.#sync(effect);
+        break;
       case 'send-handshake':
       case 'relay':
       case 'redeem':
@@ -156,6 +181,7 @@ export class Host {
         });
         break;
       case 'members':
+        this.#reverse.keep(effect.members);
         ports.members(effect);
         break;
       case 'wake':
@@ -169,6 +195,14 @@ export class Host {
       default:
         unreachable(effect);
     }
+  }
+
+  #sync(call: SyncCall): void {
+    this.#reverse.send(call, (outcome, isReversed) => {
+      const input = inputOf(call, outcome);
+      this.submit(isReversed && input.kind === 'sync-response' ? { ...input, isReversed } : input);
+      if ('answer' in outcome && !isReversed) this.#poller.accept(call, outcome.answer);
+    });
   }
 
   #validate({ authorization, request }: EffectOf<'validate'>): void {

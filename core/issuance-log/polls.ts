@@ -52,9 +52,9 @@ export function askVoters(
 export function inquire(tx: Transaction, cluster: Gossip, log: IssuanceLog): void {
   const { votes, head } = log.durable!;
   const { place, accepted } = votes;
-  const { membership, rounds } = cluster;
+  const { membership } = cluster;
   const peers = membership.peers.filter((peer) => {
-    return rounds.isReachable(peer) && !cluster.peers.isLegacy(peer);
+    return cluster.peers.canCall(peer) && !cluster.peers.isLegacy(peer);
   });
   const have = accepted && digestOf(tx, accepted.batch);
   for (const to of peers) {

@@ -79,7 +79,7 @@ function voterOf(
   node: string,
   unready: string | undefined,
 ): Voter {
-  const { membership, rounds } = cluster ?? {};
+  const { membership, peers } = cluster ?? {};
   const isKnown = node === self || membership?.members.has(node) === true;
   const url = node === self ? membership?.self.url : isKnown && membership?.urlOf(node);
   let reason: string | null = null;
@@ -97,7 +97,7 @@ function voterOf(
     reason = `it was replaced; if it is permanently gone, run: akamu node remove ${node}`;
   else if (!isKnown) reason = 'it has not been contacted yet';
   else if (log.strangers.has(node)) reason = 'it has conflicting log entries';
-  else if (rounds?.isReachable(node) !== true) reason = 'it is unreachable';
+  else if (peers?.canCall(node) !== true) reason = 'it is unreachable';
   else if (log.absent.has(node)) reason = 'it has no issuance log, or a different one';
   return { node, url: url || null, votes: reason === null, reason };
 }

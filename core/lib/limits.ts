@@ -77,6 +77,12 @@ export const LIMITS = {
   firstBackOffMs: 250,
   /** The longest back-off delay, in gossip intervals. */
   backOffIntervals: 20,
+  /** A direct sync that takes this long may be reversed. A blocked link is probed this often. */
+  directSyncMs: 5_000,
+  /** How long a poll for reverse syncs is held. It must be well below the fast channel's timeout. */
+  reversePollMs: 1_000,
+  /** Timeout of a reverse sync, including any direct attempt before it. */
+  reverseSyncMs: 25_000,
   /** A peer counts as live for this many of its turns after it was last heard from. */
   liveTurns: 4,
   /** A member whose URL has passed to a new node is replaced after this many silent turns. */

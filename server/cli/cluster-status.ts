@@ -4,9 +4,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Gate } from '../../core/gossip/gates.ts';
+import type { Blocked } from '../../core/gossip/peers.ts';
 import type { Drift } from '../../core/gossip/settings-drift.ts';
 import type { Config } from '../../io/config/index.ts';
-import { DRIFT_FIX } from '../console/cluster-health.ts';
+import { DRIFT_FIX, oneWayText } from '../console/cluster-health.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from './command.ts';
 import { columns, definitions, type Paint, painter } from './layout.ts';
@@ -42,6 +43,8 @@ interface MemberStatus {
   readonly protocol?: number;
   /** Null if there has been no contact since startup. */
   readonly reachable: boolean | null;
+  /** The direction in which calls fail, if the other one works. Older servers omit it. */
+  readonly blocked?: Blocked | null;
   readonly lastExchangeMs: number | null;
   /** Replication lag: events that the peer lacks, and events that the queried node lacks. */
   readonly lagEvents: { readonly there: number; readonly here: number } | null;
@@ -54,6 +57,7 @@ interface MemberStatus {
 type Row = readonly [name: string, text: string];
 
 const WATCH_MS = 2_000;
+const ONE_WAY_FIX = 'check the peer URLs, and open the gossip port in both directions';
 const REACHABLE = new Map<boolean | null, string>([
   [true, 'yes'],
   [false, 'no'],
@@ -102,8 +106,8 @@ export function isHealthy(status: ClusterStatus): boolean {
   return ready && isFound && strangers.length === 0 && members.every(isFine);
 }
 
-function isFine({ reachable, digest }: MemberStatus): boolean {
-  return reachable === true && digest !== 'different';
+function isFine({ reachable, blocked, digest }: MemberStatus): boolean {
+  return reachable === true && !blocked && digest !== 'different';
 }
 
 /** The status as text: each node's id and URL, with its state below. */
@@ -111,7 +115,10 @@ export function statusPage(status: ClusterStatus, paint: Paint): string {
   const { node, url, incarnation, ready, reason, position, leases, redemptions } = status;
   const { reasons = {}, strangers } = status;
   const withReason = (at: string): string => (at in reasons ? `${at}: ${reasons[at]}` : at);
-  const others = Object.keys(reasons).filter((at) => !strangers.includes(at));
+  const { members } = status;
+  const others = Object.keys(reasons).filter((at) => {
+    return !strangers.includes(at) && !members.some(({ url, blocked }) => url === at && blocked);
+  });
   const head = definitions(
     [
       ['this node', `${node} at ${url}`],
@@ -120,6 +127,7 @@ export function statusPage(status: ClusterStatus, paint: Paint): string {
       ['in progress', `${leases} leases, ${redemptions} requests waiting for a peer`],
       ...status.strangers.map((stranger) => ['never reached', withReason(stranger)] as const),
       ...others.map((member) => ['unreachable', withReason(member)] as const),
+      ...oneWayRows(status),
       ...Object.entries(status.replaced ?? {}).map(
         ([id, by]) => ['replaced', `${id} by ${by}`] as const,
       ),
@@ -129,7 +137,6 @@ export function statusPage(status: ClusterStatus, paint: Paint): string {
     ],
     0,
   );
-  const { members } = status;
   const names = columns([['NODE', 'URL'], ...members.map((member) => [member.node, member.url])]);
   const facts = columns([TITLES, ...members.map(factsOf)]).map((line, index) => {
     const member = members[index - 1];
@@ -137,6 +144,13 @@ export function statusPage(status: ClusterStatus, paint: Paint): string {
   });
   const table = names.flatMap((line, index) => [line, facts[index]!]);
   return `${[...head, '', ...(members.length === 0 ? ['no other nodes'] : table)].join('\n')}\n`;
+}
+
+function oneWayRows({ members, reasons = {} }: ClusterStatus): readonly Row[] {
+  const rows = members.flatMap(({ url, blocked }): Row[] => {
+    return blocked ? [['one-way link', oneWayText(url, blocked, reasons[url])]] : [];
+  });
+  return rows.length === 0 ? [] : [...rows, ['fix', ONE_WAY_FIX]];
 }
 
 function protocolRows({ protocol, features = [], members }: ClusterStatus): readonly Row[] {

@@ -3,6 +3,7 @@
 // `akamu status` both use this verdict.
 // Never here: the cluster's rules (core/cluster/commands.ts says what the answer holds).
 
+import type { Blocked } from '../../core/gossip/peers.ts';
 import type { Drift } from '../../core/gossip/settings-drift.ts';
 import { counted, type Tone } from './format.ts';
 
@@ -25,6 +26,7 @@ export interface MemberStatus {
   readonly node: string;
   readonly url: string;
   readonly reachable: boolean | null;
+  readonly blocked?: Blocked | null;
   readonly lastExchangeMs: number | null;
   readonly syncOverdue?: boolean;
   readonly lagEvents: { readonly there: number; readonly here: number } | null;
@@ -83,8 +85,16 @@ export function healthOf(status: ClusterStatus): Health {
   };
 }
 
+/** Names the direction that fails. `reason`: the error of our last call. */
+export function oneWayText(url: string, blocked: Blocked, reason: string | undefined): string {
+  if (blocked === 'incoming') return `${url} cannot call this node, but this node can call it`;
+  const why = reason === undefined ? '' : ` (${reason})`;
+  return `this node cannot call ${url}${why}, but it can call this node`;
+}
+
 function stateOf(member: MemberStatus, hasDrift: boolean): NodeState {
   const { url, reachable, syncOverdue, digest, lagEvents, clockSkewSecs } = member;
+  if (member.blocked) return { url, text: 'one-way link', tone: 'bad' };
   if (reachable === null) return { url, text: 'no contact yet', tone: 'bad' };
   if (!reachable) return { url, text: 'unreachable', tone: 'bad' };
   if (digest === 'different') return { url, text: 'data differs', tone: 'bad' };
@@ -103,7 +113,8 @@ function faultsOf(status: ClusterStatus): readonly string[] {
     ...(ready ? [] : [`This node is not ready${reason === null ? '' : `: ${reason}`}`]),
     ...(reasons.has(own) ? [`This node's URL ${own} does not work${because(own)}`] : []),
     ...strangers.map((url) => `${url} has not been reached yet${because(url)}`),
-    ...members.flatMap(({ url, reachable, digest, clockSkewSecs }) => {
+    ...members.flatMap(({ url, reachable, blocked, digest, clockSkewSecs }) => {
+      if (blocked) return [`One-way link: ${oneWayText(url, blocked, reasons.get(url))}`];
       if (reachable !== true) return [`${url} is unreachable${because(url)}`];
       if (digest === 'different') return [`${url} has the same events, but different data`];
       if (!isSkewed(clockSkewSecs)) return [];

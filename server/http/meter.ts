@@ -146,10 +146,10 @@ function countInput(metrics: Metrics, input: Input): void {
       metrics.increment('akamu_operator_commands_total', { command: input.command.kind });
       return;
     case 'sync-response':
-      countExchange(metrics, input.from, 'told');
+      countExchange(metrics, input.from, 'told', !input.isReversed);
       return;
     case 'unreachable':
-      countExchange(metrics, input.peer, 'unreachable');
+      countExchange(metrics, input.peer, 'unreachable', false);
       return;
     case 'sync-request':
       metrics.increment('akamu_gossip_asked_total');
@@ -177,9 +177,14 @@ function countAttempt(metrics: Metrics, type: AttemptedType, effect: Effect): vo
   if (status === 'valid' || status === 'invalid') count(status);
 }
 
-function countExchange(metrics: Metrics, peer: string, outcome: 'told' | 'unreachable'): void {
+function countExchange(
+  metrics: Metrics,
+  peer: string,
+  outcome: 'told' | 'unreachable',
+  isReachable: boolean,
+): void {
   metrics.increment('akamu_gossip_exchanges_total', { peer, outcome });
-  metrics.set('akamu_gossip_peer_reachable', outcome === 'told' ? 1 : 0, { peer });
+  metrics.set('akamu_gossip_peer_reachable', isReachable ? 1 : 0, { peer });
 }
 
 /** Counted from events, because records also change later and arrive from other nodes. */

@@ -38,6 +38,7 @@ export const MARKS = {
   'a node was upgraded': 'it reads what an earlier release stored, next to peers that still run it',
   'shared settings differed': 'the warning must end once every node has been reloaded',
   'a machine was destroyed': 'what it acknowledged must be on another disk',
+  'a sync was reversed': 'a node that cannot call a peer still needs its data and its disk',
   'a held answer was pushed to all peers': 'one slow peer must not make an answer time out',
   'the cluster was asked before an object that another node has served is shown':
     'only a third node may have its latest status',

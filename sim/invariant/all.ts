@@ -7,6 +7,7 @@ import { announcements } from './announcements.ts';
 import { answers } from './answers.ts';
 import { auditLog } from './audit-log.ts';
 import { auditedActions } from './audited-actions.ts';
+import { availability } from './availability.ts';
 import { barriers } from './barriers.ts';
 import { control } from './control.ts';
 import { convergence } from './convergence.ts';
@@ -120,4 +121,5 @@ export const CHECKERS: readonly CheckerFactory[] = [
   takeovers,
   grants,
   manualIssuance,
+  availability,
 ];

@@ -200,8 +200,9 @@ export const COMMITS: readonly Mutant[] = [
     build: AS_IT_IS,
     patches: [
       patch(Peers, 'synced', (real) => {
-        return function (this: Peers, peer, isResponse, result, monoMs, out) {
-          real.call(this, peer, isResponse, { ...result, followUp: 'again' }, monoMs, out);
+        return function (this: Peers, synced, monoMs, out) {
+          const result = { ...synced.result, followUp: 'again' } as const;
+          real.call(this, { ...synced, result }, monoMs, out);
         };
       }),
     ],

@@ -5,7 +5,7 @@
 import { HOUR, MS, SECOND } from '../lib/clock.ts';
 import { type Draws, type Sequence, stream } from '../lib/prng.ts';
 import type { Options } from './options.ts';
-import type { Fault } from './plan.ts';
+import { type Fault, FIREWALLS } from './plan.ts';
 
 /** Creates one fault at `atUs` for a node or the cluster. */
 type Make = (draw: Sequence, atUs: number, entity: number, options: Options) => Fault;
@@ -196,6 +196,7 @@ function makePartition(draw: Sequence, atUs: number, _: number, options: Options
     from: sortedList(order.slice(0, split)),
     to: sortedList(to),
     bothWays,
+    firewall: bothWays ? 'none' : draw.pick(FIREWALLS),
   };
 }
 

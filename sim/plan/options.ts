@@ -313,6 +313,12 @@ export const OPTIONS = {
     swarm: [0, 0, 100, 20_000],
     about: 'Maximum clock drift.',
   },
+  availableFromSecs: {
+    default: 0,
+    min: 0,
+    max: 86_400,
+    about: 'From this time on, require full service despite the faults; 0 turns this check off.',
+  },
   clockCheck: {
     default: 0,
     min: 0,

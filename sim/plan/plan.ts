@@ -105,12 +105,18 @@ export interface CloneDecision extends On {
   readonly downUs: number;
 }
 
+/** What a firewall does with a call that it blocks. */
+export const FIREWALLS = ['none', 'drop', 'reject'] as const;
+export type Firewall = (typeof FIREWALLS)[number];
+
 /** Blocks messages from `from` to `to`, and also the reverse if `bothWays` is set. */
 export interface PartitionDecision extends Span {
   readonly kind: 'partition';
   readonly from: readonly number[];
   readonly to: readonly number[];
   readonly bothWays: boolean;
+  /** A firewall blocks only calls, and lets the responses to the other side's calls pass. */
+  readonly firewall?: Firewall;
 }
 
 /** Degrades one direction of a link, temporarily overriding the options of the same names. */

@@ -94,7 +94,9 @@ function detailsText(decision: Decision): string {
       return `of n${decision.source}, down for ${durationText(decision.downUs)}`;
     case 'partition': {
       const sides = [nodesText(decision.from), nodesText(decision.to)];
-      return `${sides.join(decision.bothWays ? ' | ' : ' ↛ ')} for ${durationText(decision.forUs)}`;
+      const { bothWays, firewall = 'none', forUs } = decision;
+      const how = firewall === 'none' ? '' : ` (a firewall ${firewall}s calls)`;
+      return `${sides.join(bothWays ? ' | ' : ' ↛ ')}${how} for ${durationText(forUs)}`;
     }
     case 'link':
       return linkText(decision);

@@ -22,6 +22,7 @@ const UNSUPPORTED = {
     'jobsPerHour',
     'manualPerHour',
     'rekeySecs',
+    'availableFromSecs',
     'clockCheck',
   ],
 } as const satisfies { readonly [workload: string]: readonly OptionName[] };

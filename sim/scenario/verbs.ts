@@ -4,7 +4,7 @@
 
 import type { Json } from '../../core/lib/json.ts';
 import { SCHEMA } from '../../core/modules.ts';
-import { type Decision, MESSAGE_FATES } from '../plan/plan.ts';
+import { type Decision, FIREWALLS, MESSAGE_FATES } from '../plan/plan.ts';
 import { LIE_NAMES } from '../world/byzantine.ts';
 import type { Content } from '../world/message.ts';
 import {
@@ -119,6 +119,7 @@ export const VERBS: Table = {
     from: { called: 'from', notation: ENDS },
     to: { called: 'to', notation: ENDS },
     bothWays: { called: 'bothWays', notation: SWITCH, default: true },
+    firewall: { called: 'firewall', notation: oneOf(FIREWALLS), default: 'none' },
     forUs: FOR,
   },
   link: {

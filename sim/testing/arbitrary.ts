@@ -7,7 +7,7 @@ import type { Json } from '../../core/lib/json.ts';
 import { BENDS } from '../actor/exchange-facts.ts';
 import { SECOND } from '../lib/clock.ts';
 import { OPTION_NAMES, type Options, optionSpec, quiet } from '../plan/options.ts';
-import { CLIENTS, type Decision, type Plan, sorted } from '../plan/plan.ts';
+import { CLIENTS, type Decision, FIREWALLS, type Plan, sorted } from '../plan/plan.ts';
 
 const TIME = fc.oneof(
   fc.nat(10_000),
@@ -120,7 +120,14 @@ export function decisions(nodes: number, clients: number): fc.Arbitrary<Decision
     fc.record({ ...of('restore'), ...base, backupUs: TIME, downUs: TIME }),
     fc.record({ ...of('empty'), ...base, downUs: TIME }),
     fc.record({ ...of('clone'), ...base, source: node, downUs: TIME }),
-    fc.record({ ...of('partition'), ...span, from: ends, to: ends, bothWays: fc.boolean() }),
+    fc.record({
+      ...of('partition'),
+      ...span,
+      from: ends,
+      to: ends,
+      bothWays: fc.boolean(),
+      firewall: fc.constantFrom(...FIREWALLS),
+    }),
     fc.record({
       ...of('link'),
       ...span,

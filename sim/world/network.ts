@@ -8,6 +8,7 @@ import { type Draws, stream } from '../lib/prng.ts';
 import type { Queue } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
 import type {
+  Firewall,
   LinkDecision,
   MessageDecision,
   MessageFate,
@@ -15,7 +16,7 @@ import type {
 } from '../plan/plan.ts';
 import { CLIENTS, type Endpoint } from '../plan/plan.ts';
 import type { ByzantineNodes } from './byzantine.ts';
-import type { Content, Message } from './message.ts';
+import { type Content, type Message, refusalOf } from './message.ts';
 import { DrawnFaults, PendingFaults } from './message-faults.ts';
 import type { Observation } from './observation.ts';
 
@@ -34,8 +35,8 @@ interface Link {
   readonly from: Endpoint;
   readonly to: Endpoint;
   readonly entity: number;
-  /** The number of partitions that currently cut this link. */
-  cuts: number;
+  /** One entry for each partition that currently cuts this link. */
+  readonly cuts: Firewall[];
   /** Active link faults; the last one applies. */
   readonly faults: LinkDecision[];
   readonly pending: PendingFaults;
@@ -94,8 +95,9 @@ export class Network {
     this.#host.observe({ kind: 'sent', atUs: queue.nowUs, message });
     const rates = this.#isHealed ? NO_FAULTS : (link.faults.at(-1) ?? options);
     const isShutOut = liars.isShutOut(from, to);
-    if (isShutOut || link.cuts > 0 || this.#suffers(sending, 'lost', rates.lossPpm, LOSS)) {
-      this.#drop(message, isShutOut ? 'shut out' : link.cuts > 0 ? 'cut' : 'lost');
+    if (!isShutOut && this.#blocks(link, message)) return;
+    if (isShutOut || this.#suffers(sending, 'lost', rates.lossPpm, LOSS)) {
+      this.#drop(message, isShutOut ? 'shut out' : 'lost');
       return;
     }
     const meanUs = link.faults.at(-1)?.delayUs ?? options.delayUs;
@@ -113,12 +115,15 @@ export class Network {
   }
 
   /** Starts or ends a partition. */
-  cut({ from, to, bothWays }: PartitionDecision, isOver: boolean): void {
-    const change = isOver ? -1 : 1;
+  cut({ from, to, bothWays, firewall = 'none' }: PartitionDecision, isOver: boolean): void {
+    const change = ({ cuts }: Link): void => {
+      if (isOver) cuts.splice(cuts.indexOf(firewall), 1);
+      else cuts.push(firewall);
+    };
     for (const a of from) {
       for (const b of to) {
-        this.#link(a, b).cuts += change;
-        if (bothWays) this.#link(b, a).cuts += change;
+        change(this.#link(a, b));
+        if (bothWays) change(this.#link(b, a));
       }
     }
   }
@@ -134,7 +139,7 @@ export class Network {
   heal(): void {
     this.#isHealed = true;
     for (const link of this.#links.values()) {
-      link.cuts = 0;
+      link.cuts.length = 0;
       link.faults.length = 0;
       link.pending.clear();
     }
@@ -191,9 +196,21 @@ export class Network {
     this.onTravel?.(message, arrivalUs);
     this.#host.queue.add(arrivalUs, () => {
       if (isDamaged) this.#drop(message, 'damaged');
-      else if (link.cuts > 0) this.#drop(message, 'cut');
-      else this.#arrive(message);
+      else if (!this.#blocks(link, message)) this.#arrive(message);
     });
+  }
+
+  /** Drops a message if a partition blocks it. A firewall that rejects a call tells the caller. */
+  #blocks({ cuts, from, to }: Link, message: Message): boolean {
+    for (const firewall of cuts) {
+      // Only calls can be refused.
+      const refusal = refusalOf(message.content);
+      if (firewall !== 'none' && refusal === undefined) continue;
+      this.#drop(message, 'cut');
+      if (firewall === 'reject') this.send(to, from, refusal!);
+      return true;
+    }
+    return false;
   }
 
   #arrive(message: Message): void {
@@ -219,7 +236,7 @@ export class Network {
         from,
         to,
         entity,
-        cuts: 0,
+        cuts: [],
         faults: [],
         pending: new PendingFaults(),
         lastArrivalUs: 0,

@@ -33,6 +33,12 @@ const PEER = object('Peer', 'Another node, as seen from this one.', {
   status: choice(['member'], 'Membership state.'),
   protocol: PROTOCOL,
   reachable: nullable(flag('Null if there has been no contact since this node started.')),
+  blocked: nullable(
+    choice(
+      ['outgoing', 'incoming'],
+      'Set if calls fail in one direction only: `outgoing` if this node cannot call the peer, `incoming` if the peer cannot call this node.',
+    ),
+  ),
   lastExchangeMs: nullable(number('Milliseconds since the peer last answered a sync request.')),
   syncOverdue: flag(
     'True if the peer has not answered a sync request for four rotations through the peers. It may then be down even if reachable is true.',
