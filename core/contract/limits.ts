@@ -23,8 +23,10 @@ export const LIMITS = {
   auditLineLength: 4_000,
   /** Lines of one chain that wait for the node to become ready. More are appended at once. */
   auditBacklogLines: 200,
-  /** Operators, not counting deleted ones. */
+  /** Operators, not counting deleted ones. Both sides of a partition may fill it. */
   operators: 200,
+  /** Rotations of the cluster secret. A share holds all earlier secrets, and must fit its field. */
+  secretRotations: 600,
 
   /** How long a forwarded request waits for the peer. The shell times out a little sooner. */
   relayMs: 5500,
@@ -90,6 +92,8 @@ export const LIMITS = {
   contacts: 10,
   /** Length of one contact URL, characters. */
   contactLength: 320,
+  /** Earlier keys of an account for dns-persist-01. Its set has room for concurrent additions. */
+  formerKeys: 200,
   /** The names and networks that one EAB key can grant. */
   grants: 100,
   /** Orders by one account for one name in an hour, up to which due renewals skip rate limits. */
