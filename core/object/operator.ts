@@ -4,8 +4,9 @@
 
 import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
+import type { Selection } from '../crdt/columns.ts';
 import { field, kind } from '../crdt/kind.ts';
-import type { Draft } from '../crdt/record.ts';
+import type { Draft, Record } from '../crdt/record.ts';
 import { object, text, time } from '../crdt/shape.ts';
 import { hash, membersOf, textIn } from './kinds.ts';
 import { casOf, roleOf } from './operator-rights.ts';
@@ -37,12 +38,19 @@ export function operatorsOf(tx: Transaction): readonly Draft[] {
   tx.need([], states);
   // The rows may be stale, and an operator may have been disabled since they were loaded.
   const current = tx.records(
-    states.flatMap((state) => tx.select(state)).map(({ kind, id }) => ({ kind, id })),
+    states.flatMap((state) => selectAll(tx, state)).map(({ kind, id }) => ({ kind, id })),
   );
   const found = current.flatMap((record) =>
     record && !tx.replica.schema.isTombstone(record) ? [record] : [],
   );
   return found.sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
+}
+
+/** A partition can leave more operators than the limit, so there may be more than one page. */
+function selectAll(tx: Transaction, selection: Selection): readonly Record[] {
+  const page = tx.select(selection);
+  if (page.length < selection.limit) return page;
+  return [...page, ...selectAll(tx, { ...selection, afterId: page.at(-1)!.id })];
 }
 
 /** Format 6 nodes put this before the hashes of an operator who is limited to some CAs. */

@@ -1,5 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { LIMITS } from '../contract/limits.ts';
 import type { OperatorCommand, OperatorProof } from '../contract/operator-command.ts';
 import { ROLES } from '../contract/role.ts';
 import { type Reply, read } from '../testing/client.ts';
@@ -175,6 +176,21 @@ test('a certificate is refused if its operator is disabled while the login waits
   assert.is(ask(rig, { kind: 'disable-operator', operator: 'jane' }).status, 200);
   rig.releaseLoads();
   assert.is(rig.response(99)?.status, 401);
+});
+
+test('operators that a partition admitted beyond the limit are listed and can be deleted', () => {
+  const cluster = new Cluster(['a', 'b']);
+  const [a, b] = [cluster.rig('a'), cluster.rig('b')];
+  for (let n = 1; n < LIMITS.operators; n++) create(a, `operator-${n}`);
+  cluster.run(2);
+  cluster.split(['a'], ['b']);
+  cluster.run(2);
+  assert.equal([create(a, 'yves').status, create(b, 'zoe').status], [200, 200]);
+  cluster.heal();
+  cluster.run(10);
+  assert.is(namesAt(a).length, LIMITS.operators + 1);
+  assert.match(create(a, 'another').body['error'], 'limit of 200 operators');
+  assert.is(ask(a, { kind: 'delete-operator', operator: 'zoe' }).status, 200);
 });
 
 test.run();
