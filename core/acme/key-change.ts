@@ -63,7 +63,7 @@ export function changeKey(call: Call): Outcome {
   tx.put(ACCOUNT, account.id, {
     key: last(account.fields['key'], at, { ...key, jwk: { ...key.jwk } }),
     ...(policy.challengeTypes.includes('dns-persist-01') && {
-      keys: keysWith(account, old.value.thumbprint),
+      keys: keysWith(tx, account, old.value.thumbprint),
     }),
   });
   tx.acknowledge(account);

@@ -2,8 +2,10 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { LIMITS } from '../contract/limits.ts';
 import type { Policy } from '../contract/policy.ts';
 import type { ValidationRequest, ValidationResult } from '../contract/validation.ts';
+import { MAX_SET_MEMBERS } from '../crdt/lattice.ts';
 import { formatTime } from '../lib/time.ts';
 import { Client, type JsonBody, path, type Reply } from '../testing/client.ts';
 import { accepted, refused } from '../testing/expect.ts';
@@ -224,6 +226,26 @@ test('§4.2: keys that the account had are still looked for', () => {
   answered({ ...made, client: clients[2] }, 'b.example');
   assert.is(new Set(thumbprints()).size, 3);
   assert.is(thumbprints().indexOf(first!) > 0, true);
+});
+
+test('§4.2: further key changes succeed, and never displace an earlier key', () => {
+  const made = scene();
+  let { client } = made;
+  const formerKeysAfter = (changes: number): readonly string[] => {
+    for (let n = 0; n < changes; n++) {
+      const next = new Client(made.rig);
+      accepted(client.post('/acme/key-change', client.keyChange(next)));
+      next.kid = client.kid;
+      client = next;
+    }
+    answered({ ...made, client }, `after-${changes}.example`);
+    return made.asked.at(-1)!.record!.thumbprints.slice(1);
+  };
+  const warnings = () => made.rig.logs.filter(({ message }) => /earlier keys/.test(message));
+  const kept = formerKeysAfter(LIMITS.formerKeys);
+  assert.equal([kept.length, warnings().length], [LIMITS.formerKeys, 0]);
+  assert.equal(formerKeysAfter(MAX_SET_MEMBERS), kept);
+  assert.is(warnings().length, MAX_SET_MEMBERS);
 });
 
 test('§4.2: an account that was deactivated while it was probed proves nothing', () => {

@@ -10,6 +10,7 @@
 
 import type { Transaction } from '../contract/akamu.ts';
 import { readDnsName } from '../contract/identifier.ts';
+import { LIMITS } from '../contract/limits.ts';
 import { issuingCa, type Policy } from '../contract/policy.ts';
 import type { ValidationResult, WantedRecord } from '../contract/validation.ts';
 import { unite, valueOf } from '../crdt/lattice.ts';
@@ -108,9 +109,20 @@ export function wantedRecord(policy: Policy, authorization: Draft, account: Draf
   };
 }
 
-/** §4.2: records made for an earlier account key stay valid after a key change. */
-export function keysWith(account: Draft, thumbprint: string): readonly string[] {
-  return unite(formerKeys(account), [thumbprint]);
+/**
+ * §4.2: records made for an earlier account key stay valid after a key change. At the limit the key
+ * still changes, because it may be compromised, but it is not added.
+ */
+export function keysWith(tx: Transaction, account: Draft, thumbprint: string): readonly string[] {
+  const keys = formerKeys(account);
+  if (keys.length < LIMITS.formerKeys || keys.includes(thumbprint)) {
+    return unite(keys, [thumbprint]);
+  }
+  tx.log('warn', 'acme', 'an account has too many earlier keys to remember another', {
+    account: account.id,
+    fix: 'update the dns-persist-01 records that name the replaced key, or use accounturi in them',
+  });
+  return keys;
 }
 
 /** Rejects a successful result if the account is no longer valid or the record has expired. */
