@@ -1,5 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { LIMITS } from '../contract/limits.ts';
 import type { Command } from '../modules.ts';
 import { type JsonBody, read } from '../testing/client.ts';
 import { Cluster, urlOf } from '../testing/cluster.ts';
@@ -70,6 +71,14 @@ test('the former self of a rebuilt node is removed, since it could return withou
   assert.equal(run(a, { kind: 'status' })['replaced'], { b: 'b2' });
   assert.is(rekey(a, 'a', 'b2')['generation'], 1);
   assert.equal(run(a, { kind: 'status' })['removed'], ['b']);
+});
+
+test('a rotation beyond the limit is refused', () => {
+  const rotate = (generation: number): JsonBody => {
+    return run(new Rig(), { kind: 'rekey', fingerprint, generation, shares: {} });
+  };
+  assert.is(rotate(LIMITS.secretRotations)['generation'], LIMITS.secretRotations);
+  assert.match(rotate(LIMITS.secretRotations + 1)['error'], 'rotated 600 times');
 });
 
 test.run();

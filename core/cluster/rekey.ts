@@ -6,6 +6,7 @@
 // Never here: the secret itself, or encryption (server/node/secret-rotation.ts).
 
 import type { Transaction } from '../contract/akamu.ts';
+import { LIMITS } from '../contract/limits.ts';
 import { field, kind } from '../crdt/kind.ts';
 import { first } from '../crdt/lattice.ts';
 import { text, time } from '../crdt/shape.ts';
@@ -57,6 +58,10 @@ export function rekey(
 ) {
   const refused = obstacle(tx);
   if (refused !== undefined) return refused;
+  if (generation > LIMITS.secretRotations) {
+    const error = `the cluster secret has been rotated ${LIMITS.secretRotations} times, which is the limit`;
+    return refusal('conflict', error, 'if it is compromised, set up a new cluster');
+  }
   const nodes = membersOf(tx).map(({ node }) => node);
   const isComplete = nodes.every((node) => Object.hasOwn(shares, node));
   if (!isComplete || nodes.length !== Object.keys(shares).length) return MEMBERS_CHANGED;

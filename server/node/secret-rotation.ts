@@ -5,8 +5,8 @@
 
 import { randomBytes } from 'node:crypto';
 import { MEMBERS_CHANGED, SECRET_SHARE, shareId } from '../../core/cluster/rekey.ts';
+import type { Record } from '../../core/crdt/record.ts';
 import { errorMessage } from '../../core/lib/errors.ts';
-import { LIMITS } from '../../core/lib/limits.ts';
 import type { ValueOf } from '../../core/modules.ts';
 import { done, type Refusal, type Result, refusal } from '../../core/runtime/result.ts';
 import type { Driver } from '../../io/driver/driver.ts';
@@ -16,6 +16,7 @@ import type { Log } from '../../io/log.ts';
 import type { Store } from '../../io/store/store.ts';
 import type { Membership } from './join.ts';
 import { MAKE_WRITABLE, type NodeSecret } from './node-secret.ts';
+import { scanRecords } from './scan-records.ts';
 
 export interface SecretRotationOptions {
   readonly secret: NodeSecret;
@@ -86,9 +87,8 @@ export class SecretRotation {
     const { secret, driver, store, membership, log } = this.#options;
     if (membership === undefined) return;
     const prefix = shareId(membership.descriptor.node, '');
-    const limit = LIMITS.selectionPage;
-    const page = await store.select({ kind: SECRET_SHARE.name, afterId: prefix, limit });
-    const shares = page.filter(({ id }) => id.startsWith(prefix));
+    const shares: Record[] = [];
+    for await (const share of scanRecords(store, SECRET_SHARE.name, prefix)) shares.push(share);
     for (const share of shares) {
       if (this.#seen.has(share.id) || secret.current.includes(share.id.slice(prefix.length)))
         continue;
