@@ -13,6 +13,16 @@ tests:
         exp_samples: [{ labels: '{alertname="AkamuNotReady",instance="stuck"}', value: 1 }]
       - { expr: ALERTS, eval_time: 35m, exp_samples: [] }
 
+  - name: a limit that is over half used fires an alert
+    interval: 1m
+    input_series:
+      - { series: 'akamu_limit_usage_ratio{limit="members"}', values: "0.6x70" }
+      - { series: 'akamu_limit_usage_ratio{limit="root_crl"}', values: "0.1x70" }
+    promql_expr_test:
+      - expr: 'count by (alertname, limit) (ALERTS{alertstate="firing"})'
+        eval_time: 65m
+        exp_samples: [{ labels: '{alertname="AkamuNearLimit",limit="members"}', value: 1 }]
+
   - name: failing validations fire an alert, even if none has ever succeeded
     interval: 1m
     input_series:

@@ -90,6 +90,14 @@ groups:
         annotations:
           summary: '{{ $labels.setting }} differs between {{ $labels.instance }} and node {{ $labels.peer }}'
           description: 'Use the same value on every node, then reload or restart the changed nodes.'
+      - alert: AkamuNearLimit
+        expr: 'akamu_limit_usage_ratio > 0.5'
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} has used over half of its {{ $labels.limit }} limit'
+          description: 'See docs/capacity.md for what happens at this limit, and how to make room.'
       - alert: AkamuLogStandsStill
         expr: 'akamu_log_stands_still == 1'
         for: 10m

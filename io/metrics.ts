@@ -199,6 +199,11 @@ export const METRICS = {
     help: "Expiry of a CA's intermediate (issuing) and root certificates, in Unix time.",
     labels: { ca: 32, certificate: ['issuing', 'root'] },
   },
+  akamu_limit_usage_ratio: {
+    type: 'gauge',
+    help: 'How much of a capacity limit is used, from 0 to 1.',
+    labels: { limit: ['members', 'root_crl', 'secret_rotations', 'eab_key_changes'] },
+  },
   akamu_log_stands_still: {
     type: 'gauge',
     help: '1 if the issuance log is stalled on this node; the web console shows why.',

@@ -112,6 +112,14 @@ export const ALERTS: readonly Alert[] = [
     fix: 'Use the same value on every node, then reload or restart the changed nodes.',
   },
   {
+    alert: 'AkamuNearLimit',
+    expr: 'akamu_limit_usage_ratio > 0.5',
+    for: '1h',
+    severity: 'warning',
+    summary: '{{ $labels.instance }} has used over half of its {{ $labels.limit }} limit',
+    fix: 'See docs/capacity.md for what happens at this limit, and how to make room.',
+  },
+  {
     alert: 'AkamuLogStandsStill',
     expr: 'akamu_log_stands_still == 1',
     for: '10m',

@@ -52,6 +52,7 @@ const PANEL_TITLES: { readonly [name in MetricName]: string } = {
   akamu_gossip_redemptions_total: 'Nonce checks on older nodes',
   akamu_gossip_redemption_seconds: 'Nonce check latency',
   akamu_ca_expiry_timestamp_seconds: 'Time until CA certificates expire',
+  akamu_limit_usage_ratio: 'Use of capacity limits',
   akamu_log_stands_still: 'Issuance log stalled',
   akamu_event_loop_lag_max_seconds: 'Event loop delay',
   process_resident_memory_bytes: 'Memory',
