@@ -1,11 +1,13 @@
 // An Akamu node: the generic runtime with Akamu's modules.
 
+import { keyChangeUsage } from './acme/external-account.ts';
 import { lags } from './cluster/commands.ts';
 import { featureGate } from './cluster/features.ts';
 import type { Akamu, NodeOptions } from './contract/akamu.ts';
 import type { Feature } from './gossip/protocol.ts';
 import { type Drift, settingsDrift } from './gossip/settings-drift.ts';
 import { stoppedLog } from './issuance-log/status.ts';
+import { LIMITS } from './lib/limits.ts';
 import { type Command, REGISTRY } from './modules.ts';
 import { Node as Runtime } from './runtime/node.ts';
 
@@ -22,6 +24,8 @@ export interface Gauges {
   readonly syncedMonoMs: number | undefined;
   /** Why the issuance log is stalled, if it is. */
   readonly logStopped: string | undefined;
+  /** How much of each limit is used, from 0 to 1. */
+  readonly limitUsage: { readonly members: number; readonly eab_key_changes: number };
 }
 
 export class Node extends Runtime<Akamu, Command> {
@@ -53,6 +57,10 @@ export class Node extends Runtime<Akamu, Command> {
       lags: lags(this.context),
       syncedMonoMs: this.context.gossip?.peers.syncedMonoMs,
       logStopped: stoppedLog(this.context),
+      limitUsage: {
+        members: (this.context.gossip?.membership.members.size ?? 0) / LIMITS.members,
+        eab_key_changes: keyChangeUsage(this.context),
+      },
     };
   }
 }

@@ -1,6 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { LIMITS } from '../contract/limits.ts';
+import { MAX_SET_MEMBERS } from '../crdt/lattice.ts';
 import { registerMember } from '../object/records.ts';
 import { Client, type Reply } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
@@ -267,6 +268,24 @@ test('a key that a restored node no longer lists is disabled, although its backu
   cluster.restart('a', backup);
   cluster.run(6);
   assert.is(register(new Client(cluster.rig('b'))).status, 403);
+});
+
+test('a key that keeps changing shows in the gauges, and the log names it before it is full', () => {
+  const cluster = scene();
+  const a = cluster.rig('a');
+  const change = (times: number): void => {
+    for (let n = 0; n < times; n++) configure(cluster, 'a', [['key-1', n % 2 ? SECRET : OTHER]]);
+  };
+  change(MAX_SET_MEMBERS / 2 - 2);
+  assert.equal(warnings(a), []);
+  change(2);
+  assert.is(a.node.gauges.limitUsage.eab_key_changes, 0.5 + 1 / MAX_SET_MEMBERS);
+  assert.equal(warnings(a), ['an EAB key in the config file is nearing its limit of changes']);
+  accepted(register(new Client(a)), 201);
+  change(MAX_SET_MEMBERS / 2);
+  assert.match(String(a.logs.at(-1)!.fields['reason']), '256 times');
+  configure(cluster, 'a', [['key-2', SECRET]]);
+  assert.is(a.node.gauges.limitUsage.eab_key_changes, 1 / MAX_SET_MEMBERS);
 });
 
 test.run();

@@ -13,12 +13,12 @@
 // Invariant: a secret leaves this file only sealed, hashed or as a MAC key.
 
 import { featureGate } from '../cluster/features.ts';
-import type { Transaction } from '../contract/akamu.ts';
+import type { Context, Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
 import type { Policy } from '../contract/policy.ts';
 import type { KeyFacts } from '../contract/primitives.ts';
 import type { Patch } from '../crdt/kind.ts';
-import { first, last, valueOf } from '../crdt/lattice.ts';
+import { first, last, MAX_SET_MEMBERS, valueOf } from '../crdt/lattice.ts';
 import type { Draft } from '../crdt/record.ts';
 import { fromBase64Url, toBase64Url } from '../lib/bytes.ts';
 import type { Json } from '../lib/json.ts';
@@ -26,12 +26,14 @@ import { audit } from '../object/audit-trail.ts';
 import {
   agreedFingerprint,
   entriesOf,
+  isFull,
   LISTING_CHARACTERS,
   REMOVED,
   relisted,
 } from '../object/eab-listing.ts';
 import { EAB, type EabPolicy, eabPolicyOf } from '../object/kinds.ts';
 import { externalKeyId, registerMember, storedStatus } from '../object/records.ts';
+import { slot } from '../runtime/context.ts';
 import type { Page } from '../runtime/module.ts';
 import { parseExternalAccountBinding, verifyExternalAccountBinding } from '../web/jws.ts';
 import { optionalMember } from '../web/member.ts';
@@ -46,6 +48,9 @@ export interface Binding extends EabPolicy {
   /** The key was shared, so its use by other accounts does not revoke this one. */
   readonly isShared?: true;
 }
+
+/** By key ID, the size of its `listed` set when this node last recorded its config file. */
+const changesOf = slot((_: Context) => new Map<string, number>());
 
 /** Verifies the binding in a request for a new account, and uses up its key. */
 export function bindExternalAccount(
@@ -176,6 +181,12 @@ export function publishKeys(
   return { ...cursor, job: 'disable-eab-keys', afterId: '' };
 }
 
+/** The share of its limit of changes that the most changed key in the config file has used. */
+export function keyChangeUsage(node: Context): number {
+  const listed = [...changesOf(node)].filter(([kid]) => node.policy.eabKeys.has(kid));
+  return listed.reduce((max, [, changes]) => Math.max(max, changes), 0) / MAX_SET_MEMBERS;
+}
+
 /** Disables a key that this node's config file used to list and no longer does. */
 export function disableIfRemoved(tx: Transaction, row: Draft): void {
   const [{ policy }, { node }] = [tx, tx.node.options];
@@ -211,14 +222,10 @@ function publish(tx: Transaction, kid: string, secret: Uint8Array): void {
     audit(tx, { kind: 'eab-listed', kid });
   }
   const current = tx.get('eab', id)!;
-  const isAgreed = agreedFingerprint(entriesOf(current)) === fingerprint;
-  if (!isAgreed) {
-    tx.log('warn', 'acme', 'an EAB key in the config file is disabled', {
-      kid,
-      reason: 'another node removed it from its config file, or has a different HMAC key for it',
-      fix: 'make the config files match and reload each node, or use a new key ID',
-    });
-  }
+  const entries = entriesOf(current);
+  const isAgreed = agreedFingerprint(entries) === fingerprint;
+  changesOf(tx.node).set(kid, entries.length);
+  warnOfListing(tx, kid, entries, isAgreed);
   if (isUnenforceable(tx, kid)) return;
   // Nodes that do not list the key get its secret from the record.
   const sealed = toBase64Url(tx.primitives.seal(contextOf(id), secret));
@@ -226,6 +233,29 @@ function publish(tx: Transaction, kid: string, secret: Uint8Array): void {
   if (original === undefined) tx.put(EAB, id, { secret: first(tx.timestamp(), sealed) });
   else if ((listed !== undefined || isAgreed) && valueOf(replacement ?? original) !== sealed) {
     tx.put(EAB, id, { replacement: last(replacement, tx.timestamp(), sealed) });
+  }
+}
+
+function warnOfListing(
+  tx: Transaction,
+  kid: string,
+  entries: readonly string[],
+  isAgreed: boolean,
+): void {
+  const warn = (state: string, reason: string, fix: string): void => {
+    tx.log('warn', 'acme', `an EAB key in the config file is ${state}`, { kid, reason, fix });
+  };
+  const changes = `nodes have added, removed or changed it ${entries.length} times`;
+  if (isFull(entries)) warn('disabled', changes, 'use a new key ID');
+  else if (!isAgreed) {
+    warn(
+      'disabled',
+      'another node removed it from its config file, or has a different HMAC key for it',
+      'make the config files match and reload each node, or use a new key ID',
+    );
+  } else if (entries.length > MAX_SET_MEMBERS / 2) {
+    const fix = `use a new key ID, because this one is disabled at ${MAX_SET_MEMBERS}`;
+    warn('nearing its limit of changes', changes, fix);
   }
 }
 

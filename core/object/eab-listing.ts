@@ -50,7 +50,7 @@ export function agreedFingerprint(entries: readonly string[]): string | undefine
 }
 
 /** A full set drops entries, and one of them could be a removal. */
-function isFull(entries: readonly string[]): boolean {
+export function isFull(entries: readonly string[]): boolean {
   return entries.length >= MAX_SET_MEMBERS;
 }
 

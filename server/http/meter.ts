@@ -64,6 +64,9 @@ export function exposition(metrics: Metrics, engine: Engine): () => string {
       metrics.set('akamu_core_cache_records', gauges.cached);
       metrics.set('akamu_core_parked_inputs', gauges.parked);
       metrics.set('akamu_gossip_leases', gauges.leases);
+      for (const [limit, usage] of Object.entries(gauges.limitUsage)) {
+        metrics.set('akamu_limit_usage_ratio', usage, { limit });
+      }
       for (const [peer, events] of gauges.lags) {
         metrics.set('akamu_gossip_peer_lag_events', events, { peer });
       }

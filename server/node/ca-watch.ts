@@ -3,8 +3,11 @@
 // reload stays as it was.
 
 import { issuingOf } from '../../core/ca/rollover.ts';
+import { LIMITS } from '../../core/contract/limits.ts';
+import { CRL_LABEL } from '../../core/lib/pem.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import { type Config, isRetired } from '../../io/config/index.ts';
+import { toPem } from '../../io/files/pem.ts';
 import type { ClusterSecret } from '../../io/identity/cluster-secret.ts';
 import type { Log } from '../../io/log.ts';
 import type { Metrics } from '../../io/metrics.ts';
@@ -112,7 +115,18 @@ function issuingIds(authorities: Authorities, nowMs: number): string {
   return [...authorities.values()].map((ca) => issuingOf(ca, nowMs).id).join(' ');
 }
 
-function measure({ authorities, metrics }: Watched): void {
+function measure({ authorities, secret, metrics }: Watched): void {
+  const crlLengths = [...authorities.values()].map((ca) => {
+    const { rootList } = ca.heirs.at(-1) ?? ca;
+    return rootList === undefined ? 0 : toPem(CRL_LABEL, rootList.der).length;
+  });
+  const usages = {
+    root_crl: Math.max(...crlLengths) / LIMITS.caFileLength,
+    secret_rotations: secret().generation / LIMITS.secretRotations,
+  };
+  for (const [limit, usage] of Object.entries(usages)) {
+    metrics.set('akamu_limit_usage_ratio', usage, { limit });
+  }
   for (const [ca, authority] of authorities) {
     const { expiresMs, rootExpiresMs } = issuingOf(authority, Date.now());
     const set = (certificate: 'issuing' | 'root', ms: number): void => {
