@@ -126,12 +126,12 @@ function checkList(
     return [isElement ? { ...fault, fix: `use [${quote(value)}]` } : fault];
   }
   const max = setting.max ?? setting.values?.length ?? 0;
-  const repeated = value.findIndex((element, index) => value.indexOf(element) < index);
   const faults = value.flatMap((element: unknown, index) => checkElement(element, [index]));
   if (value.length < setting.min || value.length > max) {
     const message = `${quoteName(name)} has ${value.length} elements`;
     return [...faults, { within: [], message, fix: `list ${setting.min} to ${max} elements` }];
   }
+  const repeated = value.findIndex((element, index) => value.indexOf(element) < index);
   if (repeated < 0) return faults;
   const message = `${quoteName(name)} has a duplicate element`;
   return [...faults, { within: [repeated], message, fix: 'remove the duplicate' }];

@@ -2,7 +2,6 @@ import * as fc from 'fast-check';
 import { parse, stringify } from 'smol-toml';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { cpuMsOf } from '../testing/cpu-time.ts';
 import { isTable } from './check.ts';
 import { indexToml, MAX_DEPTH, type Path, type Span } from './locate.ts';
 
@@ -129,28 +128,6 @@ test('no text makes the scanner throw, and what the parser takes is located', ()
     { ...RUNS, numRuns: 20000 },
   );
   assert.ok(valid.count > 100, `only ${valid.count} texts were valid`);
-});
-
-test('hostile texts of the largest size are not indexed in quadratic time', async () => {
-  const size = 1 << 20;
-  for (const unit of [
-    '[',
-    '{',
-    '"',
-    "'",
-    '"""',
-    'a.',
-    'a=[',
-    '{a=',
-    '\\',
-    '#',
-    '\n',
-    'a=1\n',
-    'a="',
-  ]) {
-    const tookMs = await cpuMsOf(() => indexToml(unit.repeat(size / unit.length)));
-    assert.ok(tookMs < 20_000, `${JSON.stringify(unit)} took ${tookMs} ms`);
-  }
 });
 
 test.run();

@@ -30,6 +30,8 @@ export interface TomlIndex {
 
 /** Keys nested deeper than this get no position; the reader has the parser reject them. */
 export const MAX_DEPTH: number = 64;
+/** Every path repeats the names of its tables, so a longer name is cut, and is then not found. */
+const MAX_NAME = 128;
 
 /** Indexes the positions of all keys in `text`. */
 export function indexToml(text: string): TomlIndex {
@@ -178,7 +180,10 @@ class TomlScanner {
       if (this.#at === start) return segments;
       const span = { start, end: this.#at };
       if (segments.length < MAX_DEPTH) {
-        segments.push({ name: unquote(this.#text.slice(start, this.#at)), span });
+        segments.push({
+          name: unquote(this.#text.slice(start, this.#at)).slice(0, MAX_NAME),
+          span,
+        });
       }
       this.#skipSpace();
       if (this.#text[this.#at] !== '.') return segments;

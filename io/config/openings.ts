@@ -102,7 +102,7 @@ function isSame(left: Config, right: Config): boolean {
 
 /** The error for a file that contains no settings; otherwise undefined. */
 export function withoutSettings({ file, text }: LoadedConfig): ConfigError | undefined {
-  if (file === undefined || /^\s*[^#\s]/m.test(text)) return undefined;
+  if (file === undefined || /^[ \t]*[^#\s]/m.test(text)) return undefined;
   const fix = 'restore its contents, or create a new file with: akamu init';
   return { file, line: 0, column: 0, message: 'the file has no settings', fix, excerpt: [] };
 }

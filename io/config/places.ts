@@ -1,11 +1,13 @@
 // Maps configuration errors to positions in the text.
-// Invariant: every error gets a position; for a missing key it is that of the section. Excerpts
-// never show secrets.
+// Invariant: excerpts never show secrets. A missing key has the position of its section.
 
 import { type ConfigError, type Fault, pointAt } from './error.ts';
 import { indexToml, type Path, type Span, type TomlIndex } from './locate.ts';
 import { visibleOffsets } from './secrets.ts';
 import type { Violation } from './violation.ts';
+
+/** Locating an error scans the text, so a file full of errors has only its first ones located. */
+const MAX_LOCATED = 100;
 
 export class Places {
   readonly #text: string;
@@ -34,7 +36,10 @@ export class Places {
     return faults
       .map((fault) => ({ span: this.#spanOf(fault), fault }))
       .sort((left, right) => left.span.start - right.span.start)
-      .map(({ span, fault }) => this.errorAt(span, fault));
+      .map(({ span, fault: { message, fix } }, index) => {
+        if (index < MAX_LOCATED) return this.errorAt(span, { message, fix });
+        return { file: this.#file, message, fix, line: 0, column: 0, excerpt: [] };
+      });
   }
 
   errorAt(span: Span, { message, fix }: Pick<Fault, 'message' | 'fix'>): ConfigError {

@@ -24,7 +24,7 @@ const SECRET_FORMATS: ReadonlyMap<FormatName, (value: string) => string> = new M
 const PUBLIC_PARAMETER = /^(?:ssl-?(?:mode|rootcert|ca|cert|key)|host|socket)=/;
 /** Under such a key even a number is hidden. */
 const SECRET_NAME = /eab|hmac|secret|pas+w|pass|pw|token/i;
-const TABLE_HEADER = /^[ \t]*\[\[?[\w. "'-]*\]{0,2}[ \t]*(?=#|$)/gm;
+const TABLE_HEADER = /^[ \t]*\[\[?[\w. "'-]*(?:(?:\]{1,2}|\t)[ \t]*)?(?=#|$)/gm;
 const PUNCTUATION = /[\s[\]{}=,.#]/;
 
 export function isSecret(setting: Setting): boolean {
@@ -77,12 +77,17 @@ export function visibleOffsets(text: string, index: TomlIndex): (offset: number)
     if (value === undefined || /^[[{]/.test(written)) continue;
     const isPlain = /^(?:\d{1,9}|true|false)$/.test(written) && !SECRET_NAME.test(id);
     if (isPublic ? !mayHoldSecret(written) : setting === undefined && isPlain) shown.push(value);
-    else hidden.push({ start: value.start, end: lineEnd(text, value.end) });
+    else if (!isWithin(value, hidden.at(-1)))
+      hidden.push({ start: value.start, end: lineEnd(text, value.end) });
   }
   const marks = new Int8Array(text.length);
   for (const { start, end } of shown) marks.fill(1, start, end);
   for (const { start, end } of hidden) marks.fill(-1, start, end);
   return (at) => marks[at] === 1 || (marks[at] === 0 && PUNCTUATION.test(text[at]!));
+}
+
+function isWithin(inner: Span, outer: Span | undefined): boolean {
+  return outer !== undefined && outer.start <= inner.start && inner.end <= outer.end;
 }
 
 /** A URL with credentials or a query, or other settings that an unclosed quote or bracket swallowed. */

@@ -33,7 +33,7 @@ function sectionsWith(key: string, table: SettingTable, label: string): readonly
   const here = Object.hasOwn(table, key) ? [label] : [];
   const below = Object.entries(table).flatMap(([name, setting]) => {
     if (!isSection(setting)) return [];
-    const inner = label === '' ? name : `${label.replace(/^\[+|\]+$/g, '')}.${name}`;
+    const inner = label === '' ? name : `${label.replace(/^\[\[?|\]\]?$/g, '')}.${name}`;
     if (setting.type === 'section-map') {
       return sectionsWith(key, setting.keys, `[${inner}.${setting.exampleName}]`);
     }

@@ -5,6 +5,7 @@
 
 import { caUrl } from '../../core/contract/ca-paths.ts';
 import { parseNetwork } from '../../core/contract/ip-network.ts';
+import { trimEnd } from '../../core/lib/text.ts';
 import { adds } from '../validate/address-policy.ts';
 import { isLoopbackHost } from '../validate/own-addresses.ts';
 import { nameWarnings } from './ca-names.ts';
@@ -134,7 +135,7 @@ function ocspResponders(config: Config): readonly Violation[] {
       message: `OCSP is not served at ${quote(url.pathname)}`,
       fix: `set ocsp_url = "${url.origin}${path}"`,
     };
-    const isHere = url.pathname.replace(/\/+$/, '').endsWith(path);
+    const isHere = trimEnd(url.pathname, '/').endsWith(path);
     const complaint = isHere ? portComplaint(config, 'ocsp_url', url) : wrongPath;
     return complaint
       ? [{ paths: [['ca', index, 'ocsp_url'], ['ca_listen_addr']], ...complaint }]

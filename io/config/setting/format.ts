@@ -5,6 +5,7 @@
 import { isIP } from 'node:net';
 import { networkText, parseNetwork, withoutHost } from '../../../core/contract/ip-network.ts';
 import { equalBytes } from '../../../core/lib/bytes.ts';
+import { trimEnd } from '../../../core/lib/text.ts';
 import {
   parseDatabaseUrl,
   parseHostPort,
@@ -290,7 +291,7 @@ function baseUrl(text: string): Complaint | undefined {
   const { url, complaint } = httpUrl(text);
   if (url === undefined) return complaint;
   if (text.endsWith('/')) {
-    return { message: 'ends with a slash', fix: `use "${text.replace(/\/+$/, '')}"` };
+    return { message: 'ends with a slash', fix: `use "${trimEnd(text, '/')}"` };
   }
   if (url.search !== '' || url.hash !== '' || /[?#]$/.test(text)) {
     return {
