@@ -20,7 +20,10 @@ export const CLIENT_CERTIFICATE_FIX =
 
 /** Matched against the message, because the SMTP client replaces error codes with its own. */
 const TLS_FIXES: readonly (readonly [symptom: RegExp, fix: string])[] = [
-  [/alert (?:.*certificate|unknown ca|handshake failure|access denied)/, CLIENT_CERTIFICATE_FIX],
+  [
+    /alert (?:.{0,40}certificate|unknown ca|handshake failure|access denied)/,
+    CLIENT_CERTIFICATE_FIX,
+  ],
   [
     /self.signed certificate|unable to (?:get (?:local )?issuer|verify the first) certificate/,
     "add the server's CA to the system trust store, then run: akamu reload",

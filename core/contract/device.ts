@@ -24,9 +24,8 @@ export interface DeviceParts {
 
 /** Keeps values small enough for records, certificates and the web console. */
 const MAX_LENGTH = 200;
-const ARC = '(?:0|[1-9]\\d*)';
 /** §3.1: a serial number, optionally followed by a slash and an OID. */
-const VALUE = new RegExp(`^([^/]+)(?:/((?:[01]\\.[1-3]?\\d|2\\.${ARC})(?:\\.${ARC})*))?$`, 'u');
+const VALUE = /^([^/]+)(?:\/((?:[01]\.[1-3]?\d|2\.(?:0|[1-9]\d*))(?:\.(?:0|[1-9]\d*))*))?$/u;
 /** Invisible and control characters, bidirectional overrides and lone surrogates. */
 const UNSEEN = /[\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff]|\p{Cc}|\p{Cs}/u;
 

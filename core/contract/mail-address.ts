@@ -41,7 +41,7 @@ export function domainOf(address: string): string {
 
 /** The mailbox that most servers deliver an address to: lower case, without a `+` suffix. */
 export function mailboxOf(address: string): string {
-  return address.toLowerCase().replace(/\+.*@/, '@');
+  return address.toLowerCase().replace(/^([^+]*)\+.*@/, '$1@');
 }
 
 /** Compares addresses case-insensitively, as nearly all mail servers do. */

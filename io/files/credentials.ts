@@ -4,7 +4,6 @@
 // if it can be converted, the command to do so.
 
 import { X509Certificate } from 'node:crypto';
-import { equalBytes } from '../../core/lib/bytes.ts';
 import { scanPem } from '../../core/lib/pem.ts';
 import { shellWord } from '../printable.ts';
 import { type DerKind, type Known, knownDer, valuesIn } from './der-kind.ts';
@@ -70,12 +69,10 @@ const REFUSED: ReadonlyMap<DerKind, readonly [complaint: string, conversion: Con
 
 /** All certificates and CRLs in a file as PEM, without duplicates. Throws FileError. */
 export function readCertificates(file: string): string {
-  const items = itemsIn(file, 'certificate');
-  return items
+  const blocks = itemsIn(file, 'certificate')
     .filter(({ kind }) => kind === 'certificate' || kind === 'CRL')
-    .filter(({ der }, at, all) => all.findIndex((item) => equalBytes(item.der, der)) === at)
-    .map(({ label, der }) => toPem(label, der))
-    .join('');
+    .map(({ label, der }) => toPem(label, der));
+  return [...new Set(blocks)].join('');
 }
 
 /** The certificates in a file, parsed; at least one. Throws FileError. */
@@ -105,7 +102,7 @@ export function readAnyPrivateKey(file: string): {
   const item = items.find(({ kind }) => kind === 'encrypted key');
   if (item === undefined) throw withoutWanted(file, 'private key', text, items, isPem);
   // The legacy format names its cipher in a header (RFC 1421).
-  const cipher = /^\s*(DEK-Info:.*\S)/m.exec(text)?.[1];
+  const cipher = /^[ \t\u00a0]*(DEK-Info:.*\S)/m.exec(text)?.[1];
   const headers = cipher === undefined ? '\n' : `\nProc-Type: 4,ENCRYPTED\n${cipher}\n\n`;
   return { pem: toPem(item.label, item.der).replace('\n', () => headers), isEncrypted: true };
 }

@@ -1,4 +1,4 @@
-// CPU time for tests that guard against quadratic behaviour. Unlike wall time, it does not grow
+// CPU time for tests of work in other threads. Unlike wall time, it does not grow
 // while the process waits for a core.
 
 /**

@@ -57,18 +57,17 @@ export class HostsFile {
 
 /** Parses hosts(5) text. Invalid lines are skipped, as the system's resolver does. */
 export function parseHosts(text: string): HostTable {
-  const table = new Map<string, string[]>();
+  const table = new Map<string, Set<string>>();
   for (const line of text.split('\n')) {
     const [address, ...names] = line.replace(/#.*/, '').trim().split(/\s+/);
     const canonical = canonicalIp(address!);
     if (canonical === undefined) continue;
     for (const name of names) {
-      const known = table.get(name.toLowerCase());
-      if (known === undefined) table.set(name.toLowerCase(), [canonical]);
-      else if (!known.includes(canonical)) known.push(canonical);
+      const known = table.get(name.toLowerCase()) ?? new Set();
+      table.set(name.toLowerCase(), known.add(canonical));
     }
   }
-  return table;
+  return new Map([...table].map(([name, addresses]) => [name, [...addresses]]));
 }
 
 function readPrefix(path: string, maxBytes: number): string {

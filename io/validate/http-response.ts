@@ -26,26 +26,26 @@ interface Head {
   readonly fields: ReadonlyMap<string, string>;
 }
 
-const EMPTY: Buffer = Buffer.alloc(0);
+const LINE_FEED = 0x0a;
 
 export class ResponseReader {
-  readonly #headBytes: number;
+  /** The heads of interim responses, then the final one. Its size is the limit for all of them. */
+  readonly #heads: Buffer;
   readonly #body: BodyCollector;
-  #pending: Buffer = EMPTY;
-  #headBytesSeen = 0;
+  #headStart = 0;
+  #headEnd = 0;
   #head: Head | undefined;
   #framing: BodyFraming | undefined;
 
   constructor(limits: { readonly headBytes: number; readonly bodyBytes: number }) {
-    this.#headBytes = limits.headBytes;
+    this.#heads = Buffer.alloc(limits.headBytes);
     this.#body = new BodyCollector(limits.bodyBytes);
   }
 
   /** Consumes a chunk. Returns the response once it is complete. Throws a ProbeFailure. */
   push(chunk: Buffer): HttpAnswer | undefined {
     if (this.#framing !== undefined) return this.#pushBody(chunk);
-    this.#pending = this.#pending.length === 0 ? chunk : Buffer.concat([this.#pending, chunk]);
-    const rest = this.#takeHead();
+    const rest = this.#takeHead(chunk);
     if (rest === undefined) return undefined;
     if (this.#head!.status !== 200) return this.#answer();
     this.#framing = framingOf(this.#head!.fields);
@@ -55,8 +55,7 @@ export class ResponseReader {
   /** Called on close. Returns the response if that completes it, or throws a ProbeFailure. */
   end(): HttpAnswer {
     if (this.#framing === undefined) {
-      const seen = this.#headBytesSeen + this.#pending.length;
-      const what = seen === 0 ? 'without a response' : 'in the middle of the headers';
+      const what = this.#headEnd === 0 ? 'without a response' : 'in the middle of the headers';
       throw failed('connection', `the connection closed ${what}`);
     }
     const missing = this.#framing.ended();
@@ -65,24 +64,23 @@ export class ResponseReader {
   }
 
   /** Skips interim responses. Once the final head is complete, returns the bytes after it. */
-  #takeHead(): Buffer | undefined {
-    for (;;) {
-      const text = this.#pending.toString('latin1', 0, this.#headBytes);
-      const end = /\n\r?\n/.exec(text);
-      const size = end === null ? this.#pending.length : end.index + end[0].length;
-      if (this.#headBytesSeen + size > this.#headBytes) {
-        throw failed('connection', `the response headers exceed ${this.#headBytes} bytes`);
+  #takeHead(chunk: Buffer): Buffer | undefined {
+    for (const [at, byte] of chunk.entries()) {
+      if (this.#headEnd === this.#heads.length) {
+        throw failed('connection', `the response headers exceed ${this.#heads.length} bytes`);
       }
-      if (end === null) {
-        refuseOtherProtocols(text);
-        return undefined;
-      }
-      this.#headBytesSeen += size;
-      this.#head = parseHead(text.slice(0, end.index));
-      this.#pending = this.#pending.subarray(size);
+      this.#heads[this.#headEnd++] = byte;
+      if (byte !== LINE_FEED) continue;
+      const head = this.#heads.subarray(this.#headStart, this.#headEnd);
+      const [blankLine] = /\n\r?\n$/.exec(head.subarray(-3).toString('latin1')) ?? [];
+      if (blankLine === undefined) continue;
+      this.#head = parseHead(head.toString('latin1', 0, head.length - blankLine.length));
+      this.#headStart = this.#headEnd;
       // RFC 9110 §15.2: skip any number of interim responses. 101 was not requested, so is final.
-      if (this.#head.status >= 200 || this.#head.status === 101) return this.#pending;
+      if (this.#head.status >= 200 || this.#head.status === 101) return chunk.subarray(at + 1);
     }
+    refuseOtherProtocols(this.#heads.subarray(this.#headStart, this.#headEnd));
+    return undefined;
   }
 
   #pushBody(chunk: Buffer): HttpAnswer | undefined {
@@ -132,9 +130,8 @@ function framingOf(fields: ReadonlyMap<string, string>): BodyFraming {
 }
 
 /** Rejects a response that does not start like HTTP immediately, without waiting for a timeout. */
-function refuseOtherProtocols(text: string): void {
+function refuseOtherProtocols(head: Buffer): void {
   const start = 'HTTP/1.';
-  if (!text.startsWith(start.slice(0, text.length)) && !text.startsWith(start)) {
-    throw failed('connection', `the response is not HTTP/1.1: ${quoted(text)}`);
-  }
+  if (start.startsWith(head.toString('latin1', 0, start.length))) return;
+  throw failed('connection', `the response is not HTTP/1.1: ${quoted(head.toString('latin1'))}`);
 }

@@ -7,6 +7,7 @@ import type { MailReplyCommand } from '../../core/acme/mail-reply.ts';
 import { readIdentifier } from '../../core/contract/identifier.ts';
 import { domainOf } from '../../core/contract/mail-address.ts';
 import { bad } from '../../core/lib/json.ts';
+import { trimEnd } from '../../core/lib/text.ts';
 import { isSignedBy } from './authentication-results.ts';
 import { doubtOfDkim } from './dkim.ts';
 import { messageIdOf } from './email-reply-00.ts';
@@ -70,7 +71,7 @@ function senderOf(mail: Entity): string | undefined {
   const [from = ''] = valuesOf(mail, 'from');
   // A display name can contain anything, including text that looks like an address.
   const bare = from
-    .replace(/"(?:[^"\\]|\\.)*"/g, ' ')
+    .replace(/"(?:[^"\\]|\\.)*("?)/g, (text, closing) => (closing ? ' ' : text))
     .replace(/\([^()]*\)/g, ' ')
     .trim();
   const [, address = bare] = /^[^<>,;:]*<([^<>]*)>$/.exec(bare) ?? [];
@@ -109,10 +110,9 @@ function responseIn(text: string): string | undefined {
   const end = lines.indexOf(END, start);
   if (start === -1 || end === -1) return undefined;
   // Some clients add padding, although this base64url has none.
-  return lines
+  const response = lines
     .slice(start + 1, end)
     .join('')
-    .replace(/\s+/g, '')
-    .slice(0, 100)
-    .replace(/=+$/, '');
+    .replace(/\s+/g, '');
+  return trimEnd(response.slice(0, 100), '=');
 }

@@ -102,7 +102,7 @@ function operationOf(row: Route, components: Components): object {
     return { name, in: 'query', required, description: member.doc, schema: schemaOf(member) };
   });
   return {
-    operationId: `${method.toLowerCase()}${path.replace(/^\/admin|[{}]/g, '').replace(/\W+(\w)/g, (_, letter: string) => letter.toUpperCase())}`,
+    operationId: `${method.toLowerCase()}${path.replace(/^\/admin|[{}]/g, '').replace(/\W+(\w?)/g, (_, letter: string) => letter.toUpperCase())}`,
     summary: does,
     description: accessTo(row),
     'x-least-role': least,

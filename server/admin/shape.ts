@@ -59,8 +59,9 @@ export function readBody(shape: Shape, body: unknown = {}): Values<Shape> {
 export function readQuery(shape: Shape, query: URLSearchParams): Values<Shape> {
   const found = new Map<string, unknown>();
   for (const name of new Set(query.keys())) {
-    const values = query.getAll(name);
     const member = Object.hasOwn(shape, name) ? shape[name] : undefined;
+    // `getAll` scans the whole query, so it must not run for every name that a client invents.
+    const values = member === undefined ? [''] : query.getAll(name);
     // HTML forms also submit fields that were left empty.
     if (member?.optional && values.every((value) => value === '')) continue;
     if (member?.type === 'texts') found.set(name, values);

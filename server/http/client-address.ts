@@ -62,7 +62,7 @@ function isTrusted(networks: readonly IpNetwork[], bytes: Uint8Array): boolean {
 function bytesOf(text: string): Uint8Array | undefined {
   const [, bracketed] = /^\[([^\]]+)\](?::\d+)?$/.exec(text) ?? [];
   const [, plain] = /^(?:::ffff:)?(\d+\.\d+\.\d+\.\d+)(?::\d+)?$/i.exec(bracketed ?? text) ?? [];
-  return ipToBytes(plain ?? bracketed ?? text.replace(/%.*$/, ''));
+  return ipToBytes(plain ?? bracketed ?? text.replace(/%.*/, ''));
 }
 
 function textOf(bytes: Uint8Array): string {

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
+import { trimEnd } from '../../core/lib/text.ts';
 import { decodeText } from '../../io/files/operator-file.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { printable } from '../../io/printable.ts';
@@ -85,7 +86,7 @@ function server(place: string): LogSource {
   if (!URL.canParse(place)) throw new OperatorError(`"${place}" is not a URL; use the CA's URL`);
   const url = new URL(place);
   // Accept the CA's base URL, its ACME directory URL, or any URL of the log.
-  const base = url.pathname.replace(/(?:\/acme\/directory|\/ca\/log(?:\/.*)?)?\/*$/, '');
+  const base = trimEnd(url.pathname, '/').replace(/\/acme\/directory$|\/ca\/log(?:\/.*|$)/, '');
   url.pathname = `${base}/ca/log/1/`;
   url.search = '';
   const agent = url.protocol === 'https:' ? new TlsAgent(TLS) : new Agent(KEPT);

@@ -16,7 +16,7 @@ import { readSignatureLines, signatureLine } from './note.ts';
 import { storedProof } from './stored-proof.ts';
 
 /** signed-note, Verifier keys: name, key id, and the type with the key. */
-const VERIFIER_KEY = /^(oid\/\S+?)\+([0-9a-f]{8})\+([A-Za-z0-9+/]+={0,2})$/m;
+const VERIFIER_KEY = /^(oid\/[^\s+]+)\+([0-9a-f]{8})\+([A-Za-z0-9+/]+={0,2})$/m;
 
 /**
  * Reads a cosigner from a file that holds its published verifier key or a certificate. `id` is its

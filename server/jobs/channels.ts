@@ -6,6 +6,7 @@ import { type IncomingMessage, request as plainRequest } from 'node:http';
 import { request as tlsRequest } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorCode, errorMessage } from '../../core/lib/errors.ts';
+import { joinLines } from '../../core/lib/text.ts';
 import type { Destination, NoticesConfig } from '../../io/config/setting/config.ts';
 import { connectionError } from '../../io/connection-error.ts';
 import type { ClientTls } from '../../io/files/client-tls.ts';
@@ -58,9 +59,7 @@ export function syslogChannel(address: string, tls: ClientTls): Channel {
   const send = async (message: Message): Promise<Delivery> => {
     // `audit verify --file` skips JSON with a `message`, even if it is stored without a header.
     const text = JSON.stringify({
-      message: textOf(message)
-        .trim()
-        .replace(/\s*\n\s*/g, ' - '),
+      message: joinLines(textOf(message), ' - '),
     });
     await sendOnce(address, tls, text, AbortSignal.timeout(TIMEOUT_MS));
     return { ok: true, detail: 'no error, but syslog does not confirm delivery' };

@@ -3,6 +3,7 @@
 // served without the cosignatures that it does not have yet. Never here: the protocol messages
 // (server/issuance-log/witness.ts).
 
+import { trimEnd } from '../../core/lib/text.ts';
 import type { Config } from '../../io/config/index.ts';
 import { trustAnchorIdOf } from '../../io/config/log-settings.ts';
 import type { ClientTls } from '../../io/files/client-tls.ts';
@@ -154,7 +155,7 @@ export class Cosigners {
     const proof = await growthProof(reader, before, size);
     const body = Buffer.from(addCheckpointBody(before, proof, note));
     return this.#client.post({
-      url: url.replace(/\/+$/, ''),
+      url: trimEnd(url, '/'),
       path: '/add-checkpoint',
       headers: { 'Content-Type': 'text/plain; charset=utf-8' },
       body,

@@ -4,6 +4,7 @@
 
 import { createRequire } from 'node:module';
 import { endianness } from 'node:os';
+import { trimEnd } from '../../core/lib/text.ts';
 import { TOKEN_FIELDS, type TokenUri } from '../../io/config/setting/token-uri.ts';
 
 /** An object's attributes, by CKA_ number. A number is a CK_ULONG and a string is UTF-8. */
@@ -151,7 +152,7 @@ export class Session {
         return [];
       }
       const text = (field: keyof typeof INFO) =>
-        info.toString('utf8', ...INFO[field]).replace(/[ \0]+$/, '');
+        trimEnd(info.toString('utf8', ...INFO[field]), ' \0');
       const flags = Number(info.readBigUInt64LE(INFO.serial[1]));
       return flags & CKF.tokenInitialized ? [{ slot, flags, text }] : [];
     });

@@ -3,6 +3,7 @@
 
 import { isIP } from 'node:net';
 import { ownValue } from '../../../core/lib/json.ts';
+import { joinLines } from '../../../core/lib/text.ts';
 import {
   type DatabaseServer,
   isSocket,
@@ -59,7 +60,7 @@ export function explain(
   remedies: { readonly [code: string]: string },
 ): StoreError {
   const remedy = ownValue(remedies, code) ?? ownValue(REMEDIES, code);
-  const said = message.trim() === '' ? code : message.trim().replace(/\s*\n\s*/g, ' ');
+  const said = joinLines(message, ' ') || code;
   const detail = `${labelOf(server)}: ${said}${remedy === undefined ? '' : `; ${remedy}`}`;
   if (IS_AWAY.test(code)) return new ServerAway(detail);
   return isLost ? new ConnectionLost(detail) : new StoreError('failed', detail);
