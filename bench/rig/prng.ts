@@ -22,6 +22,10 @@ export class Prng {
     return this.between(0, 99) < percent;
   }
 
+  pick<T>(choices: readonly T[]): T {
+    return choices[this.between(0, choices.length - 1)]!;
+  }
+
   #next(): number {
     let state = this.#state;
     state ^= state << 13;
