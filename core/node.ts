@@ -4,6 +4,7 @@ import { keyChangeUsage } from './acme/external-account.ts';
 import { lags } from './cluster/commands.ts';
 import { featureGate } from './cluster/features.ts';
 import type { Akamu, NodeOptions } from './contract/akamu.ts';
+import { vectorOf } from './crdt/replica.ts';
 import type { Feature } from './gossip/protocol.ts';
 import { type Drift, settingsDrift } from './gossip/settings-drift.ts';
 import { stoppedLog } from './issuance-log/status.ts';
@@ -16,6 +17,10 @@ export interface Gauges {
   readonly cached: number;
   readonly parked: number;
   readonly position: number;
+  /** Entries in the version vector. */
+  readonly origins: number;
+  /** Invalid records that were removed from the replica since the core started. */
+  readonly setAside: number;
   /** Work in progress in the whole cluster, as far as this node knows. */
   readonly leases: number;
   /** By member: the writes that it is known to have and this node lacks. */
@@ -53,6 +58,8 @@ export class Node extends Runtime<Akamu, Command> {
     return {
       ...this.sizes,
       position: replica.seq,
+      origins: vectorOf(replica).size,
+      setAside: this.context.gossip?.setAside ?? 0,
       leases: leases?.size ?? 0,
       lags: lags(this.context),
       syncedMonoMs: this.context.gossip?.peers.syncedMonoMs,

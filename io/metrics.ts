@@ -159,6 +159,16 @@ export const METRICS = {
     help: 'Orders and authorizations that a node has claimed and is working on.',
     labels: {},
   },
+  akamu_gossip_vector_entries: {
+    type: 'gauge',
+    help: 'Entries in the version vector: one for each start of any node. The limit is 65,536.',
+    labels: {},
+  },
+  akamu_gossip_records_set_aside: {
+    type: 'gauge',
+    help: 'Invalid records that this node has removed from its replica since it started.',
+    labels: {},
+  },
   akamu_gossip_sealed_bytes_total: {
     type: 'counter',
     help: 'Bytes of encrypted messages exchanged with peers, by direction.',

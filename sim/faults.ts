@@ -14,7 +14,7 @@ import type {
 } from './plan/plan.ts';
 import type { Simulation } from './simulation.ts';
 import { withLog } from './world/build.ts';
-import { Disk, type DiskImage, damaged } from './world/disk.ts';
+import { Disk, type DiskImage, damaged, poisoned } from './world/disk.ts';
 import type { Machine } from './world/machine.ts';
 import type { DiskExchange } from './world/observation.ts';
 import { reloaded } from './world/profiles.ts';
@@ -151,7 +151,10 @@ export class Faults {
         this.#exchange(machine, new Disk(this.#world.schema), 'emptied', nowUs, decision.downUs);
         return;
       case 'damage': {
-        const disk = Disk.of(damaged(machine.disk.image(), decision.pick, decision.loses));
+        const [image, { pick, loses }] = [machine.disk.image(), decision];
+        const disk = Disk.of(
+          loses === 'validity' ? poisoned(image, this.#world.hash) : damaged(image, pick, loses),
+        );
         this.#exchange(machine, disk, 'damaged', nowUs, decision.downUs);
         return;
       }

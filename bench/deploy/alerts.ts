@@ -103,6 +103,22 @@ export const ALERTS: readonly Alert[] = [
     fix: 'Run `akamu cluster status`, and check the network between the nodes.',
   },
   {
+    alert: 'AkamuManyRestarts',
+    expr: 'akamu_gossip_vector_entries > 8192',
+    for: '10m',
+    severity: 'warning',
+    summary: 'The nodes of the cluster of {{ $labels.instance }} have started {{ $value }} times',
+    fix: 'Look for a node in a crash loop. Replication stops at 65,536 starts.',
+  },
+  {
+    alert: 'AkamuRecordsSetAside',
+    expr: 'akamu_gossip_records_set_aside > 0',
+    for: '1m',
+    severity: 'warning',
+    summary: '{{ $labels.instance }} has set aside invalid records',
+    fix: 'Its log names them. Repeat the changes that they held, and restart the node to clear this alert.',
+  },
+  {
     alert: 'AkamuSettingsDiffer',
     expr: 'akamu_gossip_peer_setting_differs == 1',
     for: '10m',

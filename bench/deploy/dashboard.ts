@@ -44,6 +44,8 @@ const PANEL_TITLES: { readonly [name in MetricName]: string } = {
   akamu_gossip_peer_setting_differs: 'Settings that differ',
   akamu_gossip_last_sync_age_seconds: 'Time since the last sync',
   akamu_gossip_leases: 'Active leases',
+  akamu_gossip_vector_entries: 'Version vector entries',
+  akamu_gossip_records_set_aside: 'Invalid records set aside',
   akamu_gossip_sealed_bytes_total: 'Gossip traffic',
   akamu_gossip_refusals_total: 'Rejected peer messages',
   akamu_gossip_acknowledgements_total: 'Responses that waited for a peer',

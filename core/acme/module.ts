@@ -20,6 +20,8 @@ import {
 import { authorizationSpec, caOf, certificateSpec, orderSpec } from '../object/records.ts';
 import { forPage } from '../runtime/jobs.ts';
 import type { Commit, Page } from '../runtime/module.ts';
+import { busyAnswer, problemAnswer } from '../web/answer.ts';
+import { problem } from '../web/problem.ts';
 import { concludeValidation, validateAgain } from './challenge.ts';
 import { createEabKey, deactivateAccount, revokeEabKey } from './commands.ts';
 import { noteCompromises } from './compromise.ts';
@@ -40,6 +42,16 @@ const NO_SIGNER = {
   problem: 'serverInternal',
   detail: "this node cannot reach the CA's key; try again, or use another node",
 } as const;
+
+const FAILURES = {
+  overloaded: busyAnswer('the server is too busy; try again'),
+  unreplicated: busyAnswer(
+    'the result is saved on this node, but no other node has confirmed it; try again',
+  ),
+  invalid: problemAnswer(
+    problem('serverInternal', "the result cannot be stored; the server's log says why"),
+  ),
+};
 
 export const acme = {
   kinds: [ACCOUNT, ORDER, CERTIFICATE, AUTHORIZATION, KEY, COMPROMISED_KEY, EAB, CRL, ...RESERVED],
@@ -101,11 +113,7 @@ export const acme = {
       noteSigned(tx, order, signed);
     },
   },
-  overloaded: (node, input) => turnAway(node, isPost(input), 'the server is too busy; try again'),
-  unreplicated: (node, input) => {
-    const why = 'the result is saved on this node, but no other node has confirmed it; try again';
-    return turnAway(node, isPost(input), why);
-  },
+  errorResponse: (node, input, cause) => turnAway(node, isPost(input), FAILURES[cause]),
   committed: (node, commit) => {
     for (const record of commit.records) derive(node, commit, record);
   },

@@ -17,7 +17,6 @@ import {
   answer,
   BUSY,
   busyAnswer,
-  busyResponse,
   type Outcome,
   problemAnswer,
   renderAnswer,
@@ -160,10 +159,18 @@ export function handleRequest(tx: Transaction, input: ClientRequest): TaskOutcom
   return { response: outcome, isRejected: outcome.problem !== undefined };
 }
 
-/** The 503 response for a request that the node cannot take now. */
-export function turnAway(node: Context, isPost: boolean, why: string): WebResponse {
+/**
+ * The response to a request that fails outside its handler. A response to a POST still needs a
+ * nonce (RFC 8555 §6.5), because the request may have spent one.
+ */
+export function turnAway(node: Context, isPost: boolean, error: Answer): WebResponse {
   const nonce = isPost ? noncesOf(node).issue(node.now.monoMs, node.replica.seq) : undefined;
-  return busyResponse(node.policy, nonce, why);
+  return renderAnswer(node.policy, error, {
+    route: 'none',
+    indexLink: true,
+    problem: BUSY,
+    ...(nonce !== undefined && { nonce }),
+  });
 }
 
 /** Turns a request away if this node was removed, or may lack records that the answer depends on. */
@@ -178,8 +185,8 @@ function admit(tx: Transaction, { web, via }: ClientRequest): WebResponse | unde
   }
   const mayAnswer = gossip.awaited(tx) === undefined || !asksForRecords(web);
   if (mayAnswer && !gossip.membership.isRemoved) return undefined;
-  const busy = turnAway(tx.node, web.method === 'POST', `this node is not ready: ${tx.unready}`);
-  return { ...busy, handedBack: 'not taken' };
+  const busy = busyAnswer(`this node is not ready: ${tx.unready}`);
+  return { ...turnAway(tx.node, web.method === 'POST', busy), handedBack: 'not taken' };
 }
 
 /** Runs the handler of a request, or forwards it. Returns the response, or what to wait for. */

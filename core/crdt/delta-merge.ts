@@ -18,6 +18,7 @@ import {
   dotFromText,
   MAX_SEQ_JUMP,
   type VersionVector,
+  withDifferences,
 } from './version-vector.ts';
 import type { View } from './view.ts';
 
@@ -26,7 +27,8 @@ export class DeltaMerge {
   readonly #vector: VersionVector;
   readonly #before = new Map<string, Record | undefined>();
   readonly #after = new Map<string, Record>();
-  #ahead: ReadonlyMap<Origin, number>;
+  /** The entries of `ahead` that this merge raises. */
+  readonly #raised = new Map<Origin, number>();
   readonly #expiredMs: number;
   #seq: number;
   #isLate = false;
@@ -36,7 +38,6 @@ export class DeltaMerge {
     this.#state = state;
     this.#expiredMs = expiredMs;
     this.#vector = vectorOf(state);
-    this.#ahead = state.ahead;
     this.#seq = state.seq;
     const keys = new Map(records.map((record) => [keyText(record), record]));
     const ours = view.load([...keys.values()].map(({ kind, id }) => ({ kind, id })));
@@ -102,7 +103,7 @@ export class DeltaMerge {
     const state: ReplicaState = {
       ...this.#state,
       seq: this.#seq,
-      ahead: this.#ahead,
+      ahead: withDifferences(this.#state.ahead, [...this.#raised]),
       manifest: manifestAfter(this.#state, put),
       generation: this.#state.generation + (this.#isLate ? 1 : 0),
       ...digestAfter(this.#state, hash, steps),
@@ -138,12 +139,13 @@ export class DeltaMerge {
   /** Notes a dot of another origin: it is either the highest that we hold, or arrived late. */
   #note({ dot: { origin, seq } }: Record): void {
     if (seq <= this.#lastOf(origin)) this.#isLate = true;
-    else this.#ahead = new Map(this.#ahead).set(origin, seq);
+    else this.#raised.set(origin, seq);
   }
 
   /** The highest sequence number that we hold of an origin. */
   #lastOf(origin: Origin): number {
-    return Math.max(this.#vector.get(origin) ?? 0, this.#ahead.get(origin) ?? 0);
+    const ahead = this.#raised.get(origin) ?? this.#state.ahead.get(origin) ?? 0;
+    return Math.max(this.#vector.get(origin) ?? 0, ahead);
   }
 }
 

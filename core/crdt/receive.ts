@@ -55,9 +55,9 @@ export interface Receipt extends ReplicaUpdate {
  */
 const DAYS_AHEAD = 8;
 
-/** The next sync request for a peer. */
-export function syncRequest(state: ReplicaState, peer: string): SyncRequest {
-  const pull = state.pulls.get(peer);
+/** The next sync request for a peer. Without one, it continues no pull. */
+export function syncRequest(state: ReplicaState, peer?: string): SyncRequest {
+  const pull = peer === undefined ? undefined : state.pulls.get(peer);
   const scan = pull?.scan;
   return {
     origin: state.origin,

@@ -305,6 +305,11 @@ export function pullEverything(before: ReplicaState, peer: string): ReplicaState
   return { ...state, chains, pulls: new Map(state.pulls).set(peer, pull) };
 }
 
+/** Whether a full sync from this peer is in progress. */
+export function isRepairing({ pulls }: ReplicaState, peer: string): boolean {
+  return pulls.get(peer)?.everything === true;
+}
+
 /** A key scan that starts at this GC watermark of the peer. */
 export function newScan(floor: VersionVector): Pull['scan'] {
   return { gcWatermark: floor, shown: floor, after: null, done: false, gone: [], waits: 0 };

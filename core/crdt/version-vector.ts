@@ -15,10 +15,11 @@ export const EMPTY_VECTOR: VersionVector = new Map();
 export type Difference = readonly [origin: Origin, seq: number];
 
 /**
- * The most entries in a peer's vector, about a megabyte in full. Ten nodes that restart daily add
- * 3,650 a year.
+ * The most entries in a peer's vector, about 3 MB in full. Ten nodes that restart daily add 3,650 a
+ * year, and a node in a crash loop adds 288 a day. A higher limit would make a node that joins take
+ * more than minutes.
  */
-export const MAX_ORIGINS = 16_384;
+export const MAX_ORIGINS = 65_536;
 
 /** Caches both directions of the encoding, because an idle cluster resends the same vector. */
 const WRITTEN = new WeakMap<VersionVector, readonly Json[]>();

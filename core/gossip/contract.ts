@@ -41,9 +41,9 @@ export interface Store extends Instant {
   timestamp(): Timestamp;
 }
 
-/** The application's checks of a record from a peer, beyond those of the schema. */
+/** The application's checks of a record, beyond those of the schema. */
 export interface Validator {
-  /** The invalid part of the record, if any. Its whole delta is then rejected. */
+  /** The invalid part of the record, if any. `ours` is our version of a peer's record. */
   validate(theirs: Record, ours: Record | undefined): string | undefined;
   /** If two versions contradict each other, the version to merge in place of theirs. */
   resolve(theirs: Record, ours: Record): Record | undefined;
@@ -154,6 +154,7 @@ export type StoreInput =
   | { readonly kind: 'reinstate'; readonly node: string }
   | { readonly kind: 'replace'; readonly node: string; readonly successor: string }
   | { readonly kind: 'publish' }
+  | { readonly kind: 'set-aside'; readonly key: RecordKey }
   | { readonly kind: 'retract'; readonly peer: string; readonly protocol: number }
   | { readonly kind: 'register'; readonly descriptor: NodeDescriptor }
   | {
@@ -246,6 +247,8 @@ export interface SyncResult {
   readonly origin?: string | undefined;
   /** The peer has records for us that have to wait for a later round. */
   readonly isDeferred?: boolean;
+  /** This was an ordinary sync in the middle of a full sync, which goes on at once. */
+  readonly resumesRepair?: boolean;
   /** The version that it speaks, if the message could show that. */
   readonly protocol?: number;
   /** Set if a delta was merged. */

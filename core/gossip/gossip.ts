@@ -37,6 +37,7 @@ import type {
   SyncResult,
   Validator,
 } from './contract.ts';
+import { Divergences } from './divergences.ts';
 import { Effects } from './effects.ts';
 import { ClockVotes } from './expiry-clock.ts';
 import { announce, loadMembers, receiveHandshake, register } from './handshake.ts';
@@ -44,6 +45,7 @@ import { Maintenance } from './maintenance.ts';
 import { Membership, type MembershipOptions, type MembershipView } from './membership.ts';
 import { Peers } from './peers.ts';
 import { protocolNames } from './protocol.ts';
+import { RecordCheck } from './record-check.ts';
 import { reinstate, replace } from './replacement.ts';
 import { type RoundOptions, Rounds } from './rounds.ts';
 import {
@@ -54,6 +56,7 @@ import {
   type Sessions,
   startSync,
 } from './session.ts';
+import { setAside } from './set-aside.ts';
 import { DriftLog } from './settings-drift.ts';
 import { VectorCodecs } from './vector-codec.ts';
 
@@ -79,6 +82,7 @@ export interface GossipParts {
 
 export class Gossip {
   readonly hash: KeyedHash;
+  readonly check: RecordCheck;
   // Views of the state. Only `step` changes it.
   readonly membership: MembershipView;
   readonly rounds: Pick<Rounds, 'seenBy' | 'isReachable' | 'isAnswering' | 'live'>;
@@ -100,6 +104,7 @@ export class Gossip {
   readonly #driftLog = new DriftLog();
   #quietFromMs = 0;
   #hasServed = false;
+  #setAside = 0;
   /** Log lines that the next `flush` returns. */
   readonly #lines = new Effects();
 
@@ -113,13 +118,16 @@ export class Gossip {
     this.#acks = new Acknowledgements(durability, membership, this.#rounds, this.#peers);
     this.acknowledgements = this.#acks;
     this.#bootstrap = new Bootstrap(schema, intervalMs);
-    this.#maintenance = new Maintenance(hash, intervalMs);
+    const check = (this.check = new RecordCheck(schema, validator, membership));
+    const divergences = new Divergences();
+    this.#maintenance = new Maintenance(hash, intervalMs, divergences);
     this.#votes = new ClockVotes(options.tombstoneTtlMs ?? LIMITS.tombstoneTtlMs);
     this.#sessions = {
-      ...{ hash, validator, sha256, membership, fanOut, limits: page },
+      ...{ hash, validator, check, divergences, sha256, membership, fanOut, limits: page },
       bulkLimits: (wallMs) => (wallMs < this.#quietFromMs ? page : bulkPage),
       codecs: new VectorCodecs(protocolNames(membership.announcements.own.protocol)),
       conflicts: new Conflicts(),
+      inRepair: new Set(),
     };
   }
 
@@ -132,6 +140,11 @@ export class Gossip {
       this.#bootstrap.nextMonoMs,
       this.#acks.nextMonoMs,
     );
+  }
+
+  /** How many invalid records this process has set aside. */
+  get setAside(): number {
+    return this.#setAside;
   }
 
   /** The key of the next barrier, as `barrier-passed` will report it. */
@@ -259,15 +272,17 @@ export class Gossip {
       case 'scrub':
         this.#maintenance.scrub(store, out);
         return;
+      case 'set-aside':
+        if (setAside(store, out, this.#sessions, input.key)) this.#setAside++;
+        return;
       case 'adopt-orphans':
         this.#maintenance.adoptOrphans(store, out);
         return;
       case 'piggyback-start': {
         const encoder = this.#sessions.codecs.of(input.peer).encoder(this.#sessions.sha256);
-        // No peer is named, so that it does not continue a fetch that may be in progress.
         out.push({
           kind: 'piggyback',
-          body: encodeRequest(syncRequest(replica, ''), encoder),
+          body: encodeRequest(syncRequest(replica), encoder),
         });
         return;
       }

@@ -16,6 +16,7 @@ import { Client } from '../testing/client.ts';
 import { Cluster, descriptorOf, urlOf } from '../testing/cluster.ts';
 import { Rig } from '../testing/rig.ts';
 import type { Store } from './contract.ts';
+import { Divergences } from './divergences.ts';
 import { Effects } from './effects.ts';
 import type { GossipOptions } from './gossip.ts';
 import { Maintenance } from './maintenance.ts';
@@ -252,7 +253,10 @@ test('to start again costs no entry in any vector, unless something was written 
 
 test('a batch that is still queued when the scrub has finished does nothing', () => {
   const out = new Effects();
-  new Maintenance(HASH, 1000).scrub({ replica: emptyReplica(SCHEMA, 'a.1', 'boot') } as Store, out);
+  new Maintenance(HASH, 1000, new Divergences()).scrub(
+    { replica: emptyReplica(SCHEMA, 'a.1', 'boot') } as Store,
+    out,
+  );
   assert.equal(out.list, []);
 });
 

@@ -10,11 +10,13 @@ import { hasLost, scrub } from '../crdt/scrub.ts';
 import { EMPTY_VECTOR, type VersionVector } from '../crdt/version-vector.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { Store } from './contract.ts';
+import type { Divergences } from './divergences.ts';
 import type { Effects } from './effects.ts';
 import { viewOf } from './view.ts';
 
 export class Maintenance {
   readonly #hash: KeyedHash;
+  readonly #divergences: Divergences;
   readonly #adoptAfterMs: number;
   #adoptAtMonoMs = 0;
   /** The dots beyond our vector at the last check, and the origins that have not moved since. */
@@ -23,8 +25,9 @@ export class Maintenance {
   /** Identifies the scrub in progress by the vector at which it ends. */
   #scrubbing: VersionVector | undefined;
 
-  constructor(hash: KeyedHash, intervalMs: number) {
+  constructor(hash: KeyedHash, intervalMs: number, divergences: Divergences) {
     this.#hash = hash;
+    this.#divergences = divergences;
     this.#adoptAfterMs = Math.max(LIMITS.orphanRounds * intervalMs, LIMITS.adoptAfterMs);
   }
 
@@ -70,7 +73,7 @@ export class Maintenance {
     out.mark('records were counted');
     if (!hasLost(replica, update.state)) return;
     out.mark('a count found other records');
-    out.log('error', 'database records are missing or corrupted; repairing from peers');
+    this.#divergences.lost(store.now.monoMs, out);
   }
 
   adoptOrphans(store: Store, out: Effects): void {

@@ -5,23 +5,32 @@
 import type { Delta } from '../crdt/delta.ts';
 import type { KeyedHash } from '../crdt/digest.ts';
 import { type Receipt, receive, skipOwn } from '../crdt/receive.ts';
-import { keyOf, type Record } from '../crdt/record.ts';
-import { pullEverything, type ReplicaState, reincarnate, vectorOf } from '../crdt/replica.ts';
+import { keyOf } from '../crdt/record.ts';
+import {
+  isRepairing,
+  pullEverything,
+  type ReplicaState,
+  reincarnate,
+  vectorOf,
+} from '../crdt/replica.ts';
 import { beginScrub } from '../crdt/scrub.ts';
 import { joinVectors, MAX_ORIGINS } from '../crdt/version-vector.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { Conflicts } from './conflicts.ts';
 import type { Store, SyncResult, Validator } from './contract.ts';
-import { descriptorIn, sameDescriptor } from './descriptor.ts';
+import type { Divergences } from './divergences.ts';
 import type { Effects } from './effects.ts';
 import { mayReincarnate, nextIncarnation } from './incarnation.ts';
 import type { Membership } from './membership.ts';
+import type { RecordCheck } from './record-check.ts';
 import { viewOf } from './view.ts';
 
 export interface Merger {
   readonly hash: KeyedHash;
   readonly validator: Validator;
+  readonly check: RecordCheck;
   readonly conflicts: Conflicts;
+  readonly divergences: Divergences;
   readonly membership: Membership;
 }
 
@@ -51,19 +60,31 @@ export function mergeDelta(
   const kinds = added.map(({ kind }) => kind);
   const gain = { kinds, isComplete: result === 'complete', isEstablished: delta.isEstablished };
   const stored = { vector: about.seen, last: delta.known ?? undefined };
-  if (agrees !== false || !merger.conflicts.mayReconcile(peer, store.now.monoMs)) {
-    out.commit(replica, receipt);
-    const isMore = result === 'merged' && delta.next !== null;
-    const isDeferred = result === 'waits';
-    return { ...about, followUp: isMore ? 'again' : 'rest', isDeferred, agrees, gain, stored };
-  }
+  out.commit(replica, { ...receipt, state: compared(store, out, merger, peer, receipt) });
+  // A full sync waits for the next round, so that a divergence that never heals cannot flood the
+  // network.
+  const isMore = result === 'merged' && delta.next !== null;
+  const isDeferred = result === 'waits';
+  return { ...about, followUp: isMore ? 'again' : 'rest', isDeferred, agrees, gain, stored };
+}
+
+/** The state after a receipt, with a full sync if the digests differ and none is running. */
+function compared(
+  { now }: Store,
+  out: Effects,
+  { conflicts, divergences, membership }: Merger,
+  peer: string,
+  { agrees, state }: Receipt,
+): ReplicaState {
+  if (agrees === true) divergences.agrees(peer, membership.members, out);
+  if (agrees !== false || isRepairing(state, peer) || !conflicts.mayReconcile(peer, now.monoMs))
+    return state;
   out.mark('a divergence was noticed');
-  out.log('error', 'replicas have diverged; starting a full sync', { peer });
+  const pulling = pullEverything(state, peer);
+  if (!isRepairing(pulling, peer)) return pulling;
+  divergences.differs(peer, now.monoMs, out);
   // Our own digest may be the wrong one, so rebuild it as well.
-  const scrubbing = state.scrub === null ? beginScrub(state) : state;
-  out.commit(replica, { ...receipt, state: pullEverything(scrubbing, peer) });
-  // Wait for the next round, so that a divergence that never heals cannot flood the network.
-  return { ...about, followUp: 'rest', agrees, gain, stored };
+  return pulling.scrub === null ? beginScrub(pulling) : pulling;
 }
 
 /** The delta with conflicts resolved; undefined if it is invalid. */
@@ -74,7 +95,7 @@ function validated(
   peer: string,
   delta: Delta,
 ): Delta | undefined {
-  const { validator, membership, conflicts } = merger;
+  const { validator, check, conflicts } = merger;
   if (hasTooManyOrigins(store.replica, delta)) {
     out.log('error', 'peer reported too many origins', { peer });
     return undefined;
@@ -82,10 +103,7 @@ function validated(
   const incoming = [...delta.records, ...(delta.scan?.records ?? [])];
   const ours = store.records(incoming.map(keyOf));
   for (const [at, record] of incoming.entries()) {
-    const field =
-      store.replica.schema.invalid(record) ??
-      forgeryIn(record, membership) ??
-      validator.validate(record, ours[at]);
+    const field = check.invalidPart(record, ours[at]);
     if (field === undefined) continue;
     out.log('error', 'peer sent an invalid record', { peer, field, id: record.id });
     return undefined;
@@ -118,17 +136,6 @@ function received(
   if (skipped === undefined) return undefined;
   out.mark('numbers of own events were skipped');
   return receive(skipped, viewOf(store), hash, peer, delta, expiredMs);
-}
-
-/** A descriptor that its node did not sign could hide that node from all that start later. */
-function forgeryIn(record: Record, membership: Membership): string | undefined {
-  if (record.kind !== 'node' || record.fields['descriptor'] === undefined) return undefined;
-  const descriptor = descriptorIn(record);
-  const isSigned =
-    descriptor?.node === record.id &&
-    (sameDescriptor(membership.members.get(record.id), descriptor) ||
-      membership.isGenuine(descriptor));
-  return isSigned ? undefined : 'node.descriptor';
 }
 
 /** Our vector must not outgrow what peers accept. */

@@ -143,7 +143,8 @@ export class Peers {
     }
     // Even a passive node does this, so that it gets what does not fit into one push, and finds out
     // that a peer answers again.
-    const isDue = followUp === 'again' || isStale || !this.#rounds.isAnswering(peer);
+    const hasMore = followUp === 'again' || result.resumesRepair;
+    const isDue = hasMore || isStale || !this.#rounds.isAnswering(peer);
     if (isDue && this.#rounds.ask(peer, monoMs)) this.sync(peer, out);
   }
 

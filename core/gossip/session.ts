@@ -11,7 +11,7 @@ import {
   encodeRequest,
 } from '../crdt/delta.ts';
 import { syncRequest } from '../crdt/receive.ts';
-import { vectorOf } from '../crdt/replica.ts';
+import { isRepairing, vectorOf } from '../crdt/replica.ts';
 import { type DeltaLimits, isNewcomer, serve } from '../crdt/serve.ts';
 import { coversAll, EMPTY_VECTOR, hasNewsOf, type VersionVector } from '../crdt/version-vector.ts';
 import type { Json } from '../lib/json.ts';
@@ -19,6 +19,7 @@ import type { Store, Sync, SyncResult } from './contract.ts';
 import type { Effects } from './effects.ts';
 import { type Merger, mergeDelta } from './merge.ts';
 import { protocolIn, protocolOfRequest, withProtocol } from './protocol.ts';
+import { withoutInvalid } from './set-aside.ts';
 import { IN_FULL, type VectorCodecs, wantsInFull } from './vector-codec.ts';
 import { viewOf } from './view.ts';
 
@@ -28,6 +29,8 @@ export interface Sessions extends Merger {
   /** The limits of a delta for a new node. They are larger while no client would be delayed. */
   bulkLimits(wallMs: number): DeltaLimits;
   readonly codecs: VectorCodecs;
+  /** The peers whose last request from us belonged to a full sync. */
+  readonly inRepair: Set<string>;
   readonly sha256: (text: string) => Uint8Array;
 }
 
@@ -41,9 +44,13 @@ const RESEND: Answered = { ...LOST, reply: IN_FULL };
 /** Sends a request, and pushes what the peer seems to lack, so a write arrives in one message. */
 export function startSync(store: Store, out: Effects, sessions: Sessions, sync: Sync): void {
   const { peer, url, seen, reason } = sync;
-  const request = syncRequest(store.replica, peer);
+  // Every second request of a full sync is an ordinary one, so that barriers and confirmations go on.
+  const running = store.replica.pulls.get(peer);
+  const isInterlude = running?.everything && running.cursor !== null && sessions.inRepair.has(peer);
+  const pull = isInterlude ? undefined : running;
+  const request = syncRequest(store.replica, pull && peer);
   if (reason === 'removal') {
-    const push = nodeRecordDelta(store, peer);
+    const push = nodeRecordDelta(store, out, sessions, peer);
     out.push({ kind: 'send-sync', peer, url, ask: encodeRequest(request), push, isBrief: false });
     return;
   }
@@ -52,17 +59,18 @@ export function startSync(store: Store, out: Effects, sessions: Sessions, sync: 
   // Every node pushes its own writes. Those of others are passed on only if rounds skip peers.
   const lacks = seen !== null && !coversAll(seen, vector);
   const isOurs = lacks && (sessions.fanOut > 0 || hasNewsOf(node, vector, seen));
-  const pull = store.replica.pulls.get(peer);
   // After a divergence the peer may need repair too, and it compares digests only in a delta.
   const isDiverged = pull?.everything === true && pull.cursor === null && seen !== null;
   const encoder = sessions.codecs.of(peer).encoder(sessions.sha256);
-  const delta =
-    isDiverged || (isOurs && pull === undefined) ? pushFor(store, sessions, seen) : null;
+  // While we catch up, the peer sees our vector and fetches what it lacks. In a full sync it cannot.
+  const isPushed = isOurs && (pull === undefined || pull.everything);
+  const delta = isDiverged || isPushed ? pushFor(store, out, sessions, seen) : null;
   if (delta !== null && lacks) out.mark('a call carried what the peer lacked');
   // A peer that we have not heard from may only know an old key of ours, so it gets our record.
-  const greeting = seen === null ? nodeRecordDelta(store, node) : null;
+  const greeting = seen === null ? nodeRecordDelta(store, out, sessions, node) : null;
   const push = delta === null ? greeting : encodeDelta(delta, encoder);
   const isBrief = reason !== 'round' && seen !== null && pull === undefined;
+  sessions.inRepair[pull?.everything ? 'add' : 'delete'](peer);
   out.push({ kind: 'send-sync', peer, url, ask: encodeRequest(request, encoder), push, isBrief });
 }
 
@@ -96,24 +104,27 @@ export function answerRequest(
   const request = decodeRequest(json, decoder);
   if (decoder.isLost) return RESEND;
   if (request === undefined) return REJECTED;
-  const usual = isNewcomer(request) ? sessions.bulkLimits(store.startedMs) : sessions.limits;
+  // A full sync hides the peer's vector. Its deltas stay small, because confirmations wait for them.
+  const seen = request.vector.size === 0 ? undefined : request.vector;
+  const usual =
+    seen && isNewcomer(request) ? sessions.bulkLimits(store.startedMs) : sessions.limits;
   const served = piggyback === undefined ? request : { ...request, scan: null };
   const limits = piggyback === undefined ? usual : smaller(sessions.limits, piggyback);
-  const delta = serve(store.snapshot, viewOf(store), served, limits);
+  const delta = withoutInvalid(out, sessions, serve(store.snapshot, viewOf(store), served, limits));
   if (request.cursor?.boot === store.snapshot.boot && delta.since === null)
     out.mark('a cursor was invalidated');
   const protocol = protocolOfRequest(json);
   const encoded = encodeDelta(delta, codec.encoder(sessions.sha256, decoder.named));
   const reply = withProtocol(encoded, sessions.membership.announcements.own.protocol, protocol);
   // A passive node starts no rounds, so it repairs itself when it is called.
-  const needsRepair = sessions.membership.isPassive && store.replica.pulls.get(peer)?.everything;
+  const needsRepair = sessions.membership.isPassive && isRepairing(store.replica, peer);
   const isBehind = needsRepair || !coversAll(vectorOf(store.replica), request.vector);
   const followUp = isBehind && piggyback === undefined ? 'again' : 'rest';
-  const { vector: seen, clockMs, origin } = request;
+  const { clockMs, origin } = request;
   // Piggybacked requests and those with a cursor are sent without waiting for the peer's disk.
-  const isDurable = piggyback === undefined && request.cursor === null && seen.size > 0;
+  const isDurable = piggyback === undefined && request.cursor === null && seen !== undefined;
   // If the peer has more of our writes than we do, their dots may since have been reused.
-  const isOurs = (seen.get(store.replica.origin) ?? 0) <= store.replica.seq;
+  const isOurs = (request.vector.get(store.replica.origin) ?? 0) <= store.replica.seq;
   const stored = isDurable && isOurs ? { vector: seen } : undefined;
   return { followUp, seen, stored, clockMs, origin: origin ?? undefined, protocol, reply };
 }
@@ -143,19 +154,22 @@ export function receiveResponse(
   if (delta.scan !== null && store.snapshot !== store.replica && !store.forgetRows()) {
     return { followUp: 'rest', isDeferred: true, seen: undefined, clockMs: delta.clockMs };
   }
-  return { ...mergeDelta(store, out, sessions, peer, delta), protocol: protocolIn(json) };
+  const resumesRepair = delta.chain === '' && isRepairing(store.replica, peer);
+  const result = mergeDelta(store, out, sessions, peer, delta);
+  return { ...result, resumesRepair, protocol: protocolIn(json) };
 }
 
-function pushFor(store: Store, { limits }: Sessions, vector: VersionVector): Delta {
+function pushFor(store: Store, out: Effects, sessions: Sessions, vector: VersionVector): Delta {
   const request = { origin: null, vector, cursor: null, chain: '', scan: null, clockMs: 0 };
-  return serve(store.snapshot, viewOf(store), request, limits);
+  const delta = serve(store.snapshot, viewOf(store), request, sessions.limits);
+  return withoutInvalid(out, sessions, delta);
 }
 
 /** A delta with only the record of one node; null if there is none yet. */
-function nodeRecordDelta(store: Store, node: string): Json | null {
+function nodeRecordDelta(store: Store, out: Effects, merger: Merger, node: string): Json | null {
   const record = store.stored({ kind: 'node', id: node });
   if (record === undefined) return null;
-  return encodeDelta({
+  const delta: Delta = {
     base: EMPTY_VECTOR,
     chain: '',
     clockMs: 0,
@@ -167,7 +181,8 @@ function nodeRecordDelta(store: Store, node: string): Json | null {
     next: null,
     records: [record],
     since: null,
-  });
+  };
+  return encodeDelta(withoutInvalid(out, merger, delta));
 }
 
 function smaller(a: DeltaLimits, b: DeltaLimits): DeltaLimits {

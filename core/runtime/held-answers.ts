@@ -4,16 +4,16 @@
 import type { Release } from '../gossip/contract.ts';
 import type { Context } from './context.ts';
 import type { Answer, App } from './contract.ts';
-import type { Module } from './module.ts';
+import type { Registry } from './registry.ts';
 import { NOT_REPLICATED } from './result.ts';
 
 export class HeldAnswers<A extends App> {
-  readonly #module: Module<A> | undefined;
+  readonly #registry: Registry<A>;
   /** By request, the input of each answer. A command has none. */
   readonly #inputs = new Map<number, A['input'] | undefined>();
 
-  constructor(modules: readonly Module<A>[]) {
-    this.#module = modules.find(({ unreplicated }) => unreplicated);
+  constructor(registry: Registry<A>) {
+    this.#registry = registry;
   }
 
   hold(answer: Answer<A>, input: A['input'] | undefined): Answer<A> {
@@ -27,6 +27,7 @@ export class HeldAnswers<A extends App> {
     this.#inputs.delete(request);
     if (outcome !== 'rejected') return [];
     if (input === undefined) return [{ kind: 'result', request, result: NOT_REPLICATED }];
-    return [{ kind: 'respond', request, response: this.#module!.unreplicated!(node, input) }];
+    const response = this.#registry.errorResponse(node, input, 'unreplicated');
+    return [{ kind: 'respond', request, response }];
   }
 }

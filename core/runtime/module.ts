@@ -80,6 +80,12 @@ export interface Commit {
   readonly isNew: (record: Record) => boolean;
 }
 
+/**
+ * `overloaded`: it cannot wait, because too many tasks do already. `unreplicated`: no peer has
+ * stored its write, and the durability is `strict`. `invalid`: peers would reject its write.
+ */
+export type RequestFailure = 'overloaded' | 'unreplicated' | 'invalid';
+
 export interface Module<A extends App = App> {
   readonly kinds?: readonly Kind[];
   readonly commands?: { readonly [name: string]: Command<A> };
@@ -92,10 +98,8 @@ export interface Module<A extends App = App> {
   readonly inputs?: {
     readonly [I in A['input'] as I['kind']]?: (tx: Transaction<A>, input: I) => Outcome<A> | void;
   };
-  /** The response to a client request that cannot wait, because too many tasks do already. */
-  overloaded?(node: Context<A>, input: A['input']): A['response'];
-  /** Replaces a response whose write no peer has stored, if the durability is `strict`. */
-  unreplicated?(node: Context<A>, input: A['input']): A['response'];
+  /** The response to a client request that the runtime has to fail. One module has this. */
+  errorResponse?(node: Context<A>, input: A['input'], cause: RequestFailure): A['response'];
   /** Sees every commit, to maintain indexes. Returns local records to store with it. */
   committed?(node: Context<A>, commit: Commit): readonly Draft[] | void;
   /** The policy has been replaced. */

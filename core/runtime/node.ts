@@ -4,6 +4,7 @@
 // Never here: what an input means (modules), or I/O.
 
 import type { Dot, RecordKey } from '../crdt/record.ts';
+import { MAX_ID_LENGTH } from '../crdt/schema.ts';
 import type { GossipEffect, MemoryInput, NetworkInput, StoreInput } from '../gossip/contract.ts';
 import { ExpiryClock } from '../gossip/expiry-clock.ts';
 import { assert } from '../lib/assert.ts';
@@ -15,8 +16,8 @@ import { HeldAnswers } from './held-answers.ts';
 import { Loads } from './loads.ts';
 import type { Job, Outcome, Page } from './module.ts';
 import type { Registry } from './registry.ts';
-import { notReady } from './result.ts';
-import { State } from './state.ts';
+import { notReady, notStorable } from './result.ts';
+import { type InvalidWrite, State } from './state.ts';
 import { forgetRows, freshMemory, Miss, NeedsBarrier, Transaction } from './transaction.ts';
 import { type Task, WaitingRoom } from './waiting-room.ts';
 
@@ -28,6 +29,15 @@ interface Runnable<A extends App> extends Task {
     tx: Transaction<A>,
   ) => (Outcome<A> & { readonly answer?: Answer<A>; readonly next?: () => void }) | void;
   readonly input: A['input'] | undefined;
+  /** The number of the command, if it is one. */
+  readonly command: number | undefined;
+}
+
+/** What started a task: a job that may be a scan, an input, or a command. */
+interface Source<A extends App> {
+  readonly isScan?: boolean | undefined;
+  readonly input?: A['input'];
+  readonly command?: number;
 }
 
 const NETWORK_INPUTS: ReadonlySet<string> = new Set<NetworkInput['kind']>([
@@ -64,7 +74,7 @@ export class Node<A extends App, Command extends Named> {
     this.#registry = registry;
     this.#state = new State(registry, options, seed);
     this.#loads = new Loads(this.#state.cache);
-    this.#held = new HeldAnswers(registry.modules);
+    this.#held = new HeldAnswers(registry);
     this.#timed = [...registry.jobs].filter(([, { timer }]) => timer);
   }
 
@@ -194,20 +204,21 @@ export class Node<A extends App, Command extends Named> {
       const { job: following = name, ...next } = after;
       return { next: () => this.#startJob(following, next) };
     };
-    this.#start(name, run, job.isScan);
+    this.#start(name, run, { isScan: job.isScan });
   }
 
   #startCommand(request: number, input: Command, by: string | undefined): void {
     const command = this.#registry.commands.get(input.kind);
     assert(command !== undefined, `there is a command named ${input.kind}`);
-    this.#start(input.kind, (tx) => {
+    const run: Runnable<A>['run'] = (tx) => {
       const isRefused = tx.unready !== undefined && !command.runsUnready;
       if (command.isAcknowledged) tx.acknowledgeReads();
       const result = isRefused ? notReady(tx.unready!) : command.run(tx, input as never, by);
       if ('key' in result) return { wait: result };
       if (!result.ok) tx.acknowledged = undefined;
       return { answer: { kind: 'result', request, result } };
-    });
+    };
+    this.#start(input.kind, run, { command: request });
   }
 
   #startGossip(input: StoreInput, isPaced = false): void {
@@ -222,14 +233,25 @@ export class Node<A extends App, Command extends Named> {
   #startInput(input: A['input']): void {
     const handle = this.#registry.inputs.get(input.kind);
     assert(handle !== undefined, `a module handles ${input.kind}`);
-    this.#start(input.kind, (tx) => handle(tx, input), false, input);
+    this.#start(input.kind, (tx) => handle(tx, input), { input });
   }
 
   /** An input of the kind `request` comes from a client: it is answered, abandoned or turned away. */
-  #start(name: string, run: Runnable<A>['run'], isScan = false, input?: A['input']): void {
+  #start(name: string, run: Runnable<A>['run'], source: Source<A> = {}): void {
+    const { isScan = false, input, command } = source;
     const { request, entropy } = (name === 'request' ? input! : {}) as RequestInput;
     const memory = freshMemory(this.#state.now, entropy);
-    this.#runnable.push({ name, request, isScan, memory, loads: 0, missed: [], run, input });
+    this.#runnable.push({
+      name,
+      request,
+      isScan,
+      memory,
+      loads: 0,
+      missed: [],
+      run,
+      input,
+      command,
+    });
   }
 
   #run(task: Runnable<A>): void {
@@ -244,7 +266,14 @@ export class Node<A extends App, Command extends Named> {
       task.memory.isFirstAttempt = false;
     }
     const { response, answer, isRejected, wait, next } = outcome ?? {};
-    if (!isRejected) this.#commit(tx);
+    const invalid = isRejected ? undefined : this.#commit(tx);
+    if (invalid !== undefined) {
+      // A handler that writes a sidecar has already changed its memory, which only a restart undoes.
+      assert(tx.sidecar === undefined, `${task.name} writes valid records`);
+      this.#refuse(task, invalid);
+      next?.();
+      return;
+    }
     if (response !== undefined)
       this.#answer({ kind: 'respond', request: task.request!, response }, tx.acknowledged, task);
     if (answer !== undefined) this.#answer(answer, tx.acknowledged, task);
@@ -264,8 +293,34 @@ export class Node<A extends App, Command extends Named> {
     this.#gossip({ kind: 'hold', request: answer.request, dots });
   }
 
-  #commit(tx: Transaction<A>): void {
+  /** Reports a transaction that was discarded, and fails its request or command. */
+  #refuse({ name, request, command, input }: Runnable<A>, { key, field }: InvalidWrite): void {
+    this.#effects.push(
+      { kind: 'mark', name: 'an invalid write was refused' },
+      {
+        kind: 'log',
+        level: 'error',
+        target: 'node',
+        message: 'refused to store an invalid record',
+        fields: { kind: key.kind, id: key.id.slice(0, 2 * MAX_ID_LENGTH), field, task: name },
+      },
+    );
+    if (command !== undefined)
+      this.#effects.push({
+        kind: 'result',
+        request: command,
+        result: notStorable(key.kind, field),
+      });
+    if (request !== undefined) {
+      const response = this.#registry.errorResponse(this.#state, input!, 'invalid');
+      this.#effects.push({ kind: 'respond', request, response });
+    }
+  }
+
+  /** Returns the write for which nothing was committed, if there is one. */
+  #commit(tx: Transaction<A>): InvalidWrite | undefined {
     const persist = this.#state.commit(tx);
+    if (persist?.kind === 'invalid') return persist;
     if (persist !== undefined) {
       // The last dot implies the earlier ones, because a version vector has no gaps.
       if (persist.records.length > 0) tx.acknowledged?.push(persist.records.at(-1)!.dot);
@@ -283,6 +338,7 @@ export class Node<A extends App, Command extends Named> {
     for (const effect of tx.deferred)
       if (effect.kind === 'after-commit') this.#gossip(effect.input);
     for (const effect of tx.deferred) if (effect.kind !== 'after-commit') this.#carryOut(effect);
+    return undefined;
   }
 
   #gossip(input: MemoryInput): void {
@@ -321,12 +377,8 @@ export class Node<A extends App, Command extends Named> {
   #turnsAway({ request, input }: Runnable<A>): boolean {
     const max = this.#state.options.limits?.parkedInputs ?? LIMITS.parkedInputs;
     if (request === undefined || this.#loads.size + this.#waiting.size < max) return false;
-    const module = this.#registry.modules.find(({ overloaded }) => overloaded);
-    this.#effects.push({
-      kind: 'respond',
-      request,
-      response: module!.overloaded!(this.#state, input!),
-    });
+    const response = this.#registry.errorResponse(this.#state, input!, 'overloaded');
+    this.#effects.push({ kind: 'respond', request, response });
     return true;
   }
 

@@ -6,9 +6,10 @@ import { Schema } from '../crdt/schema.ts';
 import { NODE } from '../gossip/descriptor.ts';
 import { LEASE } from '../lease/leases.ts';
 import { assert } from '../lib/assert.ts';
+import type { Context } from './context.ts';
 import type { App } from './contract.ts';
 import { runtimeJobs, takeOverWork } from './jobs.ts';
-import type { Command, Job, Module, Outcome, Work } from './module.ts';
+import type { Command, Job, Module, Outcome, RequestFailure, Work } from './module.ts';
 import type { Transaction } from './transaction.ts';
 
 type Handler<A extends App> = (tx: Transaction<A>, input: A['input']) => Outcome<A> | undefined;
@@ -36,6 +37,11 @@ export class Registry<A extends App> {
     );
     this.work = merged(work.map((each) => [each.kind, each]));
     this.#leases = merged(modules.flatMap(({ leases = {} }) => Object.entries(leases)));
+  }
+
+  errorResponse(node: Context<A>, input: A['input'], cause: RequestFailure): A['response'] {
+    const module = this.modules.find(({ errorResponse }) => errorResponse);
+    return module!.errorResponse!(node, input, cause);
   }
 
   /** It is this node's turn to take over an expired lease. */

@@ -32,6 +32,13 @@ export function notReady(reason: string): Refusal {
   return refusal('unavailable', `this node is not ready: ${reason}`, fix);
 }
 
+/** The error for a command whose write peers would reject. */
+export function notStorable(kind: string, field: string): Refusal {
+  const error = `nothing was changed, because the ${kind} record would be invalid (${field})`;
+  const fix = 'check the request for a mistyped ID, unusual characters or a very long value';
+  return refusal('invalid_request', error, fix);
+}
+
 /** The error for an object that this node lacks and an unreachable node may have. */
 export function peersUnreachable(error: string): Refusal {
   const fix = 'retry, or check the nodes with: akamu cluster status';

@@ -1,10 +1,18 @@
 // The state of a node: its replica, cache and clock, and the gossip and lease state machines.
 // Invariant: records change only in `commit`, which returns the effect that makes the change durable.
+// It never stores a write that peers would reject.
 
 import { follow, HLC_ZERO, nextTimestamp, type Timestamp } from '../crdt/hlc.ts';
 import { changedMetadata } from '../crdt/metadata.ts';
 import { Recent } from '../crdt/recent.ts';
-import { type Draft, isLocal, keyOf, NO_EVENT, type Record } from '../crdt/record.ts';
+import {
+  type Draft,
+  isLocal,
+  keyOf,
+  NO_EVENT,
+  type Record,
+  type RecordKey,
+} from '../crdt/record.ts';
 import {
   type Change,
   type ReplicaState,
@@ -16,6 +24,7 @@ import { beginScrub } from '../crdt/scrub.ts';
 import type { MembershipEvent, Validator } from '../gossip/contract.ts';
 import { Gossip } from '../gossip/gossip.ts';
 import { nextIncarnation } from '../gossip/incarnation.ts';
+import { RecordCheck } from '../gossip/record-check.ts';
 import { LEASE, Leases, OWNERSHIP_TTL_MS } from '../lease/leases.ts';
 import { assert } from '../lib/assert.ts';
 import { LIMITS } from '../lib/limits.ts';
@@ -26,6 +35,13 @@ import type { App, Persist } from './contract.ts';
 import { ACTIVE } from './jobs.ts';
 import type { Registry } from './registry.ts';
 import type { Backing, Transaction } from './transaction.ts';
+
+/** A write that peers would reject, and the part of its record that is invalid. */
+export interface InvalidWrite {
+  readonly kind: 'invalid';
+  readonly key: RecordKey;
+  readonly field: string;
+}
 
 export class State<A extends App> implements Context<A>, Backing<A> {
   readonly options: A['options'];
@@ -40,6 +56,7 @@ export class State<A extends App> implements Context<A>, Backing<A> {
   /** The jobs that must finish before the node serves. */
   readonly starting: Set<string>;
   readonly #registry: Registry<A>;
+  readonly #check: RecordCheck;
   #clock = HLC_ZERO;
 
   constructor(registry: Registry<A>, options: A['options'], seed: number) {
@@ -61,8 +78,10 @@ export class State<A extends App> implements Context<A>, Backing<A> {
     this.cache = new Cache(size, LIMITS.writtenFilterBits, stored.size === 0, filtered);
     this.recent = gossip && new Recent(Math.ceil(size / LIMITS.cachePerRecent), stored);
     const { sha256 } = options.primitives;
-    this.gossip =
-      gossip && new Gossip(gossip, { schema, validator: this.#validator(), sha256, seed });
+    const validator = this.#validator();
+    this.gossip = gossip && new Gossip(gossip, { schema, validator, sha256, seed });
+    // A single node may become part of a cluster later.
+    this.#check = this.gossip?.check ?? new RecordCheck(schema, validator);
     const ttlMs = gossip?.ownershipTtlMs ?? OWNERSHIP_TTL_MS;
     this.leases = gossip && new Leases({ node, ttlMs, stepMs: 2 * gossip.intervalMs, sha256 });
   }
@@ -100,8 +119,8 @@ export class State<A extends App> implements Context<A>, Backing<A> {
     return { kind: 'persist', records: [], forget: [], metadata };
   }
 
-  /** Applies a transaction. Returns undefined if it changes nothing durable. */
-  commit(tx: Transaction<A>): Persist | undefined {
+  /** Applies all of a transaction or none. Returns undefined if it changes nothing durable. */
+  commit(tx: Transaction<A>): Persist | InvalidWrite | undefined {
     const { cache, recent, leases } = this;
     const changes: Change[] = [];
     const drafts: Draft[] = [];
@@ -112,6 +131,8 @@ export class State<A extends App> implements Context<A>, Backing<A> {
     const isMerge = tx.update !== undefined;
     assert(!isMerge || changes.length === 0, 'a transaction either writes or merges');
     const { state, put, remove } = tx.update ?? write(this.replica, this.gossip?.hash, changes);
+    const invalid = isMerge ? undefined : this.#firstInvalid(put);
+    if (invalid !== undefined) return invalid;
     const forget = [...remove.map(keyOf), ...tx.forgotten];
     const metadata = changedMetadata(this.replica, state);
     this.replica = state;
@@ -141,6 +162,18 @@ export class State<A extends App> implements Context<A>, Backing<A> {
     for (const record of local) cache[local.length > LIMITS.fewRecords ? 'pass' : 'write'](record);
     const own = local.length > 0 && { local, sidecar: tx.sidecar };
     return { kind: 'persist', records: put, forget, metadata, ...own };
+  }
+
+  #firstInvalid(records: readonly Record[]): InvalidWrite | undefined {
+    for (const record of records) {
+      const field = this.#check.invalidPart(record);
+      if (field === undefined) continue;
+      // A single node never sets a record aside, so it must be able to revoke one that is invalid.
+      const before = this.gossip === undefined && this.cache.get(record);
+      if (!before || this.#check.invalidPart(before) === undefined)
+        return { kind: 'invalid', key: keyOf(record), field };
+    }
+    return undefined;
   }
 
   #isLeased(record: Record): boolean {

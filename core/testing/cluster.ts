@@ -143,6 +143,13 @@ export class Cluster {
     }
   }
 
+  /** Delivers the messages that have been sent so far, `ms` later. */
+  hop(ms: number): void {
+    const sent = [...this.rigs].map(([name, rig]) => [name, rig.outbox.splice(0)] as const);
+    for (const rig of this.rigs.values()) rig.advance(ms);
+    for (const [name, messages] of sent) for (const each of messages) this.#deliverOne(name, each);
+  }
+
   /** Delivers messages until there are none. */
   deliver(): void {
     for (let isBusy = true; isBusy; ) {

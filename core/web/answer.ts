@@ -92,16 +92,3 @@ export function busyAnswer(why: string): Answer {
   const error = problem(BUSY, why, { status: 503 });
   return { ...problemAnswer(error), retryAfterSecs: LIMITS.retryAfterSecs };
 }
-
-/**
- * The same for a request that is rejected before its handler finishes. A response to a POST still
- * needs a nonce (RFC 8555 §6.5), because the request may have spent one.
- */
-export function busyResponse(policy: Policy, nonce: string | undefined, why: string): WebResponse {
-  return renderAnswer(policy, busyAnswer(why), {
-    route: 'none',
-    indexLink: true,
-    problem: BUSY,
-    ...(nonce !== undefined && { nonce }),
-  });
-}

@@ -67,6 +67,8 @@ export function exposition(metrics: Metrics, engine: Engine): () => string {
       for (const [limit, usage] of Object.entries(gauges.limitUsage)) {
         metrics.set('akamu_limit_usage_ratio', usage, { limit });
       }
+      metrics.set('akamu_gossip_vector_entries', gauges.origins);
+      metrics.set('akamu_gossip_records_set_aside', gauges.setAside);
       for (const [peer, events] of gauges.lags) {
         metrics.set('akamu_gossip_peer_lag_events', events, { peer });
       }

@@ -62,6 +62,7 @@ export const MARKS = {
   'a backup was put back': 'old content, old numbers',
   'a node came back empty': 'it must not be taken for one that has seen everything',
   'a disk lost a record': 'the others have it, and nobody would tell without being asked',
+  'an invalid record was set aside': 'peers reject every delta that holds it',
   'a count found other records': 'what is lost without a word is noticed after the next start',
   'a divergence was noticed':
     'two nodes hold different things and say that they have seen the same',

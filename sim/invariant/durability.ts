@@ -2,7 +2,8 @@
 // before, and at the end every node holds at least what remains on any disk.
 // Detects: lost, torn or reordered commits; records that vanish or regress, on one node or all.
 // Misses: responses ahead of the disk (durable-before-visible.ts).
-// Allows: losing data that existed only on a replaced disk; sweeping expired records.
+// Allows: losing data that existed only on a replaced disk; sweeping expired records; setting
+// aside a malformed record that a damaged disk came with.
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import type { Checker, Finding } from '../check/checker.ts';
@@ -48,7 +49,7 @@ function observe(
       return finding;
     }
     case 'disk':
-      rows[observation.node] = contentOf(observation.disk);
+      rows[observation.node] = contentOf(observation.disk, world);
       return undefined;
     case 'start': {
       const { node, disk } = observation;
@@ -75,9 +76,12 @@ function goneEarly(
   return { promise: PROMISE, nodes: [node], ...about(world, record, end) };
 }
 
-function contentOf(disk: DiskView): Map<string, Record> {
+function contentOf(disk: DiskView, { schema }: WorldView): Map<string, Record> {
   const content = new Map<string, Record>();
-  for (const record of disk.records()) content.set(keyText(record), record);
+  for (const record of disk.records()) {
+    const { kind, id, fields } = record;
+    if (schema.malformed(kind, id, fields) === undefined) content.set(keyText(record), record);
+  }
   return content;
 }
 

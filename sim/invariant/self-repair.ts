@@ -1,11 +1,13 @@
 // Checks that a node repairs itself only when a fault has given it a reason. The scrub, the full
-// sync and a new incarnation also heal the effects of bugs, which would then go unnoticed.
-// Allows: a digest mismatch after disk damage; lost writes of its own after any disk replacement.
+// sync, a new incarnation and the check of each write also hide the effects of bugs.
+// Allows: a digest mismatch or an invalid record after disk damage; lost writes of its own after
+// any disk replacement.
 
 import type { Checker, Finding } from '../check/checker.ts';
 import { nodeHistory, timeText } from '../check/explanation.ts';
 
 const PROMISE = 'a healthy replica never needs repair';
+const VALID = 'handlers write only valid records';
 
 type Cause = 'damage' | 'replacement';
 
@@ -13,6 +15,7 @@ type Cause = 'damage' | 'replacement';
 export const REPAIRS: ReadonlyMap<string, readonly [cause: Cause, what: string]> = new Map([
   ['a count found other records', ['damage', 'finds in a scrub that its digest was wrong']],
   ['a divergence was noticed', ['damage', 'finds that a peer with its vector has another digest']],
+  ['an invalid record was set aside', ['damage', 'finds an invalid record on its disk']],
   ['a new incarnation was taken', ['replacement', 'finds that it has lost its own writes']],
   ['numbers of own events were skipped', ['replacement', 'skips sequence numbers of its own']],
 ]);
@@ -41,6 +44,14 @@ export function selfRepair(): Checker {
         if (seen.how === 'damaged') causes.add('damage');
       }
       if (seen.kind !== 'mark') return undefined;
+      if (seen.name === 'an invalid write was refused') {
+        const end = `${timeText(seen.atUs)} n${seen.node} refuses a write of one of its handlers`;
+        return {
+          promise: VALID,
+          nodes: [seen.node],
+          explanation: nodeHistory(world, seen.node, end),
+        };
+      }
       const repair = REPAIRS.get(seen.name);
       if (repair === undefined || causes.has(repair[0])) return undefined;
       const [{ node }, [cause, what]] = [seen, repair];

@@ -78,14 +78,9 @@ const KINDS: readonly Kind[] = [
     each: 'node',
     spares: (_, { nodes }) => nodes < 2,
     make: (draw, atUs, node, options) => {
-      return {
-        kind: 'damage',
-        atUs,
-        node,
-        loses: 'any',
-        pick: draw.below(1000),
-        downUs: lengthUs(draw, options),
-      };
+      const pick = draw.below(1000);
+      const loses = pick < 200 ? 'validity' : 'any';
+      return { kind: 'damage', atUs, node, loses, pick, downUs: lengthUs(draw, options) };
     },
   },
   {

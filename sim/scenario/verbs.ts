@@ -108,7 +108,7 @@ export const VERBS: Table = {
     node: ON,
     loses: {
       called: 'loses',
-      notation: oneOf(['internal', 'any', ...SCHEMA.kinds.map(({ name }) => name)]),
+      notation: oneOf(['internal', 'any', 'validity', ...SCHEMA.kinds.map(({ name }) => name)]),
       default: 'internal',
     },
     pick: { called: 'pick', notation: COUNT, default: 0 },

@@ -6,8 +6,12 @@
 import type { Effect } from '../../core/contract/effect.ts';
 import type { RangeQuery } from '../../core/crdt/columns.ts';
 import { meets, type Selection } from '../../core/crdt/columns.ts';
+import type { KeyedHash } from '../../core/crdt/digest.ts';
+import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
 import { isLocal, keyText, type Record, type RecordKey } from '../../core/crdt/record.ts';
+import { nextDot, write } from '../../core/crdt/replica.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
+import { dotText } from '../../core/crdt/version-vector.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import type { Loaded } from '../../core/runtime/contract.ts';
 import { DotIndex } from './dot-index.ts';
@@ -181,6 +185,19 @@ export function damaged(
     rows: new Map([...rows].filter(([key]) => key !== lost)),
     metadata,
   };
+}
+
+/** An image whose last write is a record that peers reject, as earlier releases could commit. */
+export function poisoned(image: DiskImage, hash: KeyedHash): DiskImage {
+  const replica = replicaFrom(image.schema, image.metadata, 'any');
+  if (replica === undefined || 'broken' in replica) return image;
+  const id = `not an ID ${dotText(nextDot(replica))}`;
+  const { state, put } = write(replica, hash, [
+    { kind: 'lease', id, before: undefined, fields: {} },
+  ]);
+  const disk = Disk.of(image);
+  disk.apply({ records: put, forget: [], metadata: changedMetadata(replica, state) });
+  return disk.image();
 }
 
 function entriesOf(schema: Schema, record: Record): readonly string[] {

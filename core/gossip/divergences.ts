@@ -1,0 +1,47 @@
+// Reports damage and its repair as one incident: one error when it is found, however many peers and
+// full syncs it involves, and one line when the digests match again.
+// Never here: finding the damage (merge.ts, maintenance.ts).
+
+import type { JsonObject } from '../lib/json.ts';
+import type { Effects } from './effects.ts';
+
+/** An incident that is not over after this long is reported again. */
+const REMINDER_MS = 3_600_000;
+
+export class Divergences {
+  /** The peers whose digest differed at the last comparison. */
+  readonly #peers = new Set<string>();
+  /** When the open incident was last reported, if there is one. */
+  #reportedMonoMs: number | undefined;
+
+  /** The scrub has found rows missing. */
+  lost(monoMs: number, out: Effects): void {
+    this.#report(
+      'database records are missing or corrupted; repairing from peers',
+      {},
+      monoMs,
+      out,
+    );
+  }
+
+  /** A peer has our vector but another digest, and a full sync with it starts. */
+  differs(peer: string, monoMs: number, out: Effects): void {
+    this.#peers.add(peer);
+    this.#report('replicas have diverged; starting a full sync', { peer }, monoMs, out);
+  }
+
+  /** A peer has our digest. Those that are no longer `members` are not waited for. */
+  agrees(peer: string, members: ReadonlyMap<string, unknown>, out: Effects): void {
+    const didDiffer = this.#peers.delete(peer);
+    if ([...this.#peers].some((other) => members.has(other))) return;
+    if (didDiffer) out.log('info', 'repair complete; the replicas match again');
+    this.#peers.clear();
+    this.#reportedMonoMs = undefined;
+  }
+
+  #report(message: string, fields: JsonObject, monoMs: number, out: Effects): void {
+    const isDue = monoMs >= (this.#reportedMonoMs ?? Number.NEGATIVE_INFINITY) + REMINDER_MS;
+    if (isDue) this.#reportedMonoMs = monoMs;
+    out.log(isDue ? 'error' : 'info', message, fields);
+  }
+}
