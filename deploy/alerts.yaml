@@ -82,6 +82,22 @@ groups:
         annotations:
           summary: 'Replication lag: {{ $labels.instance }} is over 1,000 changes behind node {{ $labels.peer }}'
           description: 'Run `akamu cluster status`, and check the network between the nodes.'
+      - alert: AkamuManyRestarts
+        expr: 'akamu_gossip_vector_entries > 8192'
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The nodes of the cluster of {{ $labels.instance }} have started {{ $value }} times'
+          description: 'Look for a node in a crash loop. Replication stops at 65,536 starts.'
+      - alert: AkamuRecordsSetAside
+        expr: 'akamu_gossip_records_set_aside > 0'
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} has set aside invalid records'
+          description: 'Its log names them. Repeat the changes that they held, and restart the node to clear this alert.'
       - alert: AkamuSettingsDiffer
         expr: 'akamu_gossip_peer_setting_differs == 1'
         for: 10m
