@@ -55,7 +55,7 @@ export function clusterStatus(tx: Transaction, cluster: Gossip) {
       [...membership.replaced].map(([node, { successor }]) => [node, successor]),
     ),
     protocol: membership.announcements.own.protocol,
-    features: allGates(membership, unready === undefined),
+    features: allGates(membership),
     settingsDrift: settingsDrift(membership),
     leases: tx.node.leases!.size,
     redemptions: callsOf(tx.node).size,
@@ -63,8 +63,7 @@ export function clusterStatus(tx: Transaction, cluster: Gossip) {
 }
 
 function isOfMember(membership: MembershipView, url: string): boolean {
-  const members = [...membership.members.values()];
-  return members.some(({ node, url: own }) => own === url || membership.urlOf(node) === url);
+  return [...membership.members.keys()].some((node) => membership.urlsOf(node).includes(url));
 }
 
 function memberStatus(

@@ -5,7 +5,7 @@ import type { Context } from '../contract/akamu.ts';
 import { type Gate, gateOf } from '../gossip/gates.ts';
 import type { Feature } from '../gossip/protocol.ts';
 
-export function featureGate({ gossip, unready }: Context, feature: Feature): Gate {
+export function featureGate({ gossip }: Context, feature: Feature): Gate {
   if (gossip === undefined) return { feature, enabled: true, waitsFor: [] };
-  return gateOf(gossip.membership, unready === undefined, feature);
+  return gateOf(gossip.membership, feature);
 }

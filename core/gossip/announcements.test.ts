@@ -66,7 +66,6 @@ test('a gate stays open while a member is down, and a restart writes no announce
   const before = cluster.rig('a').database.get('node/a')!.fields['announcement'];
   cluster.stop('c');
   restart(cluster, 'a');
-  assert.equal(status(cluster, 'a').features, closed(), 'it may have been restored');
   cluster.run(4);
   assert.equal(status(cluster, 'a').features, OPEN);
   assert.equal(cluster.rig('a').database.get('node/a')!.fields['announcement'], before);

@@ -1,28 +1,33 @@
-// What each node announces in its `node` record: the protocol version that it speaks, and the
-// fingerprints of its shared settings. Earlier releases store and forward the field unread.
-// Invariant: an announcement that is no longer true gets corrected. A node rewrites its own after
-// an upgrade, a reload or a restore. A downgraded node cannot, so the first peer that gets a message
-// from it does.
+// What each node announces in its `node` record: the protocol version that it speaks, the version
+// whose gates have opened, the fingerprints of its shared settings, and its aliases (aliases.ts).
+// Earlier releases store and forward these fields unread.
+// Invariant: an announcement that is missing or no longer true gets corrected. A node rewrites its
+// own after an upgrade, a reload or a restore. An older node cannot, so the first peer that gets a
+// message from it does.
 // Never here: what follows from announcements (gates.ts, settings-drift.ts).
 
 import { sameJson } from '../crdt/canonical.ts';
 import { LATTICES, last, valueOf } from '../crdt/lattice.ts';
 import type { Record } from '../crdt/record.ts';
-import { dictionary, matching } from '../crdt/shape.ts';
+import { count, dictionary, matching } from '../crdt/shape.ts';
 import { isJsonObject, type Json } from '../lib/json.ts';
+import { Aliases } from './aliases.ts';
 import type { Fingerprints, Store } from './contract.ts';
 import type { Effects } from './effects.ts';
 import { protocolIn } from './protocol.ts';
 
 export type Announcement = {
   readonly protocol: number;
+  /** The highest version whose gates have ever opened, on this node or any other. */
+  readonly opened: number;
   readonly settings: Fingerprints;
 };
 
-const UNANNOUNCED: Announcement = { protocol: 0, settings: {} };
+const UNANNOUNCED: Announcement = { protocol: 0, opened: 0, settings: {} };
 const isFingerprints = dictionary(matching(/^[!-~]{1,64}$/));
 
 export class Announcements {
+  readonly aliases: Aliases = new Aliases();
   readonly #self: string;
   readonly #intervalMs: number;
   readonly #recorded = new Map<string, Announcement>();
@@ -34,7 +39,7 @@ export class Announcements {
 
   constructor(self: string, protocol: number, intervalMs: number) {
     this.#self = self;
-    this.#own = { protocol, settings: {} };
+    this.#own = { ...UNANNOUNCED, protocol };
     this.#intervalMs = intervalMs;
   }
 
@@ -52,21 +57,30 @@ export class Announcements {
     return node === this.#self ? this.#own : (this.#recorded.get(node) ?? UNANNOUNCED);
   }
 
+  /** Whether a node's version is known. A handshake makes it a member before that. */
+  has(node: string): boolean {
+    return node === this.#self || this.#recorded.has(node);
+  }
+
   /** Applies the current version of a `node` record. */
   observe({ id, fields }: Record): void {
-    const announcement = readAnnouncement(fields['announcement']);
+    const stored = fields['announcement'];
+    const announcement = readAnnouncement(stored);
     this.#revision++;
+    this.open(announcement.opened);
     if (id === this.#self) this.#isStale = !sameJson(announcement, this.#own);
-    else if (fields['status'] === 'removed') this.#recorded.delete(id);
+    else if (fields['status'] === 'removed' || stored === undefined) this.#recorded.delete(id);
     else this.#recorded.set(id, announcement);
   }
 
   configure(settings: Fingerprints): void {
-    if (sameJson(settings, this.#own.settings)) return;
-    this.#own = { ...this.#own, settings };
-    this.#revision++;
-    this.#isStale = true;
-    this.#nextCorrectionMonoMs = 0;
+    if (!sameJson(settings, this.#own.settings)) this.#change({ settings });
+  }
+
+  /** Notes that the gates up to this version have opened. */
+  open(version: number): void {
+    const opened = Math.min(version, this.#own.protocol);
+    if (opened > this.#own.opened) this.#change({ opened });
   }
 
   /**
@@ -74,38 +88,54 @@ export class Announcements {
    * corrections are a round apart.
    */
   takeDue(monoMs: number): boolean {
+    if (this.aliases.takeChange()) return true;
     if (!this.#isStale || monoMs < this.#nextCorrectionMonoMs) return false;
     this.#isStale = false;
     this.#nextCorrectionMonoMs = monoMs + this.#intervalMs;
     return true;
   }
 
-  /** Writes this node's announcement, if its record has another. */
+  /** Writes what this node announces, where its record differs. */
   publish(store: Store, out: Effects): void {
-    this.#write(store, out, this.#self, this.#own);
+    const [self, aliases] = [this.#self, this.aliases.announced];
+    this.#write(store, out, self, 'announcement', this.#own);
+    const hadAliases = store.stored({ kind: 'node', id: self })?.fields['aliases'] !== undefined;
+    if (hadAliases || aliases.length > 0) this.#write(store, out, self, 'aliases', aliases);
   }
 
-  /** Whether a message in this version shows that its sender has been downgraded. */
+  /**
+   * Whether a message in this version shows that its sender is older than it has announced or, if
+   * it has announced nothing, older than this node.
+   */
   isDowngrade(peer: string, protocol: number | undefined): protocol is number {
-    return this.#own.protocol > 0 && protocol !== undefined && protocol < this.of(peer).protocol;
+    const expected = this.#recorded.get(peer) ?? this.#own;
+    return this.#own.protocol > 0 && protocol !== undefined && protocol < expected.protocol;
   }
 
-  /** Withdraws a peer's announcement. If the message was only late, the peer will repeat it. */
+  /** Announces a peer's older version for it. If the message was only late, the peer corrects it. */
   retract(store: Store, out: Effects, peer: string, protocol: number): void {
     if (!this.isDowngrade(peer, protocol)) return;
-    if (!this.#write(store, out, peer, { protocol, settings: {} })) return;
-    out.log('warn', 'peer speaks an older protocol than it announced', { peer, protocol });
+    const isWritten = this.#write(store, out, peer, 'announcement', { ...UNANNOUNCED, protocol });
+    if (isWritten && this.has(peer))
+      out.log('warn', 'peer speaks an older protocol than it announced', { peer, protocol });
   }
 
-  #write(store: Store, out: Effects, id: string, announcement: Announcement): boolean {
-    const { announcement: before, status } = store.stored({ kind: 'node', id })?.fields ?? {};
+  #change(part: Partial<Announcement>): void {
+    this.#own = { ...this.#own, ...part };
+    this.#revision++;
+    this.#isStale = true;
+    this.#nextCorrectionMonoMs = 0;
+  }
+
+  #write(store: Store, out: Effects, id: string, field: string, value: Json): boolean {
+    const { [field]: before, status } = store.stored({ kind: 'node', id })?.fields ?? {};
     if (this.#own.protocol === 0 || status === 'removed') return false;
-    if (sameJson(readAnnouncement(before), announcement)) return false;
+    if (before !== undefined && sameJson(valueOf(before) ?? null, value)) return false;
     const replaced = LATTICES.last.validate(before) ? before : undefined;
-    const register = last(replaced, store.timestamp(), announcement);
+    const register = last(replaced, store.timestamp(), value);
     // A Byzantine peer can store a value that no write exceeds.
     if (before !== undefined && LATTICES.opaque.leq(register, before)) return false;
-    out.push({ kind: 'write', record: { kind: 'node', id, fields: { announcement: register } } });
+    out.push({ kind: 'write', record: { kind: 'node', id, fields: { [field]: register } } });
     return true;
   }
 }
@@ -114,6 +144,10 @@ export class Announcements {
 export function readAnnouncement(stored: Json | undefined): Announcement {
   const value = valueOf(stored);
   if (!isJsonObject(value)) return UNANNOUNCED;
-  const { settings } = value;
-  return { protocol: protocolIn(value), settings: isFingerprints(settings) ? settings : {} };
+  const { opened, settings } = value;
+  return {
+    protocol: protocolIn(value),
+    opened: count(opened) ? opened : 0,
+    settings: isFingerprints(settings) ? settings : {},
+  };
 }

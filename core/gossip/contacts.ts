@@ -8,7 +8,7 @@ import { Rounds } from './rounds.ts';
 interface Contact {
   /** The node that sent a handshake for this URL, which may be this node itself. */
   readonly node: string | undefined;
-  /** The node that was there before the URL stopped answering. */
+  /** The node that was there before the URL stopped answering, or before this start. */
   readonly formerly?: string | undefined;
   /** Consecutive failed handshakes. */
   readonly failures: number;
@@ -38,6 +38,16 @@ export class Contacts {
     return [...this.#contacts].filter(([, { failures }]) => failures > 0).map(([url]) => url);
   }
 
+  has(url: string): boolean {
+    return this.#contacts.has(url);
+  }
+
+  /** The URL at which a node answers now. */
+  identifiedUrlOf(node: string): string | undefined {
+    for (const [url, contact] of this.#contacts) if (contact.node === node) return url;
+    return undefined;
+  }
+
   /** The URL at which a node answers, or last answered. */
   urlOf(node: string): string | undefined {
     for (const [url, contact] of this.#contacts) {
@@ -50,6 +60,11 @@ export class Contacts {
   configure(urls: readonly string[]): void {
     this.#contacts = new Map(urls.map((url) => [url, this.#contacts.get(url) ?? UNIDENTIFIED]));
     this.#plan();
+  }
+
+  /** Notes which node was at a URL before this start. A handshake still has to confirm it. */
+  recall(url: string, node: string): void {
+    if (this.unidentified.includes(url)) this.#set(url, { ...UNIDENTIFIED, formerly: node });
   }
 
   /** Notes a handshake. `isIncoming`: the node called us, and only claims to be at this URL. */

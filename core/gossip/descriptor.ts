@@ -39,6 +39,8 @@ export const NODE = kind('node', {
     incarnation: field.max,
     /** See announcements.ts. */
     announcement: field.opaque(),
+    /** See aliases.ts. */
+    aliases: field.opaque(),
   },
   isUrgent: true,
 });
@@ -52,8 +54,7 @@ export function readDescriptor(json: unknown): NodeDescriptor | undefined {
   if (!isJsonObject(json)) return undefined;
   const { node, url, kem, certificate, madeMs } = json;
   if (typeof node !== 'string' || !NODE_ID.test(node)) return undefined;
-  if (typeof url !== 'string' || url.length > LIMITS.nodeUrlLength) return undefined;
-  if (!URL.test(url) || !isKey(kem) || !isKey(certificate)) return undefined;
+  if (!isNodeUrl(url) || !isKey(kem) || !isKey(certificate)) return undefined;
   if (typeof madeMs !== 'number' || !Number.isSafeInteger(madeMs) || madeMs < 0) return undefined;
   return { node, url, kem, certificate, madeMs };
 }
@@ -85,6 +86,10 @@ export function issuerOf(node: string): Uint8Array {
   const issuer = new Uint8Array(8);
   issuer.set((bytes?.length === 20 ? bytes : toUtf8(node)).subarray(0, 8));
   return issuer;
+}
+
+export function isNodeUrl(json: Json | undefined): json is string {
+  return typeof json === 'string' && json.length <= LIMITS.nodeUrlLength && URL.test(json);
 }
 
 function isKey(json: Json | undefined): json is string {

@@ -2,33 +2,20 @@
 // node that joins is added, and a node that is removed is deleted, even from the configured URLs.
 // Invariant: the list is derived from the `node` records and the configuration alone.
 
-import type { Record } from '../crdt/record.ts';
-import { descriptorIn, type NodeDescriptor } from './descriptor.ts';
+import type { NodeDescriptor } from './descriptor.ts';
 
-export class Discovery {
-  #configured: readonly string[];
-  /** The last URLs of removed nodes. */
-  readonly #retired = new Set<string>();
-
-  constructor(configured: readonly string[]) {
-    this.#configured = configured;
-  }
-
-  configure(urls: readonly string[]): void {
-    this.#configured = urls;
-  }
-
-  /** Applies the current version of a `node` record. */
-  observe(record: Record): void {
-    const descriptor = record.fields['status'] === 'removed' ? descriptorIn(record) : undefined;
-    if (descriptor !== undefined) this.#retired.add(descriptor.url);
-  }
-
-  /** The URLs to stay in contact with. A member may have taken over a removed node's URL. */
-  urls(self: NodeDescriptor, members: Iterable<NodeDescriptor>): readonly string[] {
-    const urls = new Set(this.#configured.filter((url) => !this.#retired.has(url)));
-    for (const { url } of members) urls.add(url);
-    urls.delete(self.url);
-    return [...urls];
-  }
+/**
+ * The URLs to stay in contact with. `retired` has the last URLs of removed nodes, which a member may
+ * have taken over.
+ */
+export function discoverUrls(
+  configured: readonly string[],
+  self: NodeDescriptor,
+  members: Iterable<NodeDescriptor>,
+  retired: ReadonlySet<string>,
+): readonly string[] {
+  const urls = new Set(configured.filter((url) => !retired.has(url)));
+  for (const { url } of members) urls.add(url);
+  urls.delete(self.url);
+  return [...urls];
 }

@@ -1,6 +1,7 @@
 // Feature gates: whether a peer, or the whole cluster, supports a feature.
-// Invariant: a gate fails closed. It stays closed for a node whose version is unknown, and closes
-// again when an older node joins or a member is downgraded. So ask before each use.
+// Invariant: a gate first opens when some ready node has accounted for every member and every URL in
+// its configuration. That is announced, so from then on only a member that is known to lack the
+// feature closes it, on any node and across restarts. So ask before each use.
 
 import type { MembershipView } from './membership.ts';
 import { FEATURES, type Feature } from './protocol.ts';
@@ -8,7 +9,10 @@ import { FEATURES, type Feature } from './protocol.ts';
 export interface Gate {
   readonly feature: Feature;
   readonly enabled: boolean;
-  /** The IDs of members without support, and configured URLs whose node is not known yet. */
+  /**
+   * The IDs of members without support. Before the first opening, also those of members that have
+   * announced nothing, and configured URLs whose node is unknown.
+   */
   readonly waitsFor: readonly string[];
 }
 
@@ -17,23 +21,34 @@ export function supports(membership: MembershipView, node: string, feature: Feat
   return membership.announcements.of(node).protocol >= FEATURES[feature];
 }
 
-/**
- * For anything that is replicated: whether every member has announced support. Until it is ready,
- * a new or restored node may not know all members.
- */
-export function gateOf(membership: MembershipView, isReady: boolean, feature: Feature): Gate {
-  const { self, present, unidentified } = membership;
-  const nodes = [self, ...present].map(({ node }) => node);
-  const urls = new Set(present.flatMap(({ node, url }) => [url, membership.urlOf(node)]));
-  const waitsFor = [
-    ...nodes.filter((node) => !supports(membership, node, feature)).sort(),
-    ...unidentified.filter((url) => url !== self.url && !urls.has(url)),
-  ];
-  const enabled = isReady && waitsFor.length === 0;
-  return { feature, enabled, waitsFor };
+/** For anything that is replicated: whether the whole cluster supports it. */
+export function gateOf(membership: MembershipView, feature: Feature): Gate {
+  const { self, present, announcements, isLoaded } = membership;
+  const hasOpened = announcements.own.opened >= FEATURES[feature];
+  const lacking = [self, ...present]
+    .map(({ node }) => node)
+    .filter((node) => !supports(membership, node, feature))
+    .sort();
+  const waitsFor = hasOpened
+    ? lacking.filter((node) => announcements.has(node))
+    : [...lacking, ...membership.unknownUrls];
+  return { feature, enabled: isLoaded && hasOpened && waitsFor.length === 0, waitsFor };
 }
 
-export function allGates(membership: MembershipView, isReady: boolean): readonly Gate[] {
+export function allGates(membership: MembershipView): readonly Gate[] {
   const features = Object.keys(FEATURES) as Feature[];
-  return features.map((feature) => gateOf(membership, isReady, feature));
+  return features.map((feature) => gateOf(membership, feature));
+}
+
+/**
+ * The protocol version whose gates can now open for the first time, if any. Only a ready node may
+ * open them, because a new or restored one may not know all members.
+ */
+export function firstOpening(membership: MembershipView): number | undefined {
+  const { announcements } = membership;
+  const { protocol, opened } = announcements.own;
+  if (opened >= protocol) return undefined;
+  const versions = membership.present.map(({ node }) => announcements.of(node).protocol);
+  const common = Math.min(protocol, ...versions);
+  return common > opened && membership.unknownUrls.length === 0 ? common : undefined;
 }

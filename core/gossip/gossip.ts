@@ -40,6 +40,7 @@ import type {
 import { Divergences } from './divergences.ts';
 import { Effects } from './effects.ts';
 import { ClockVotes } from './expiry-clock.ts';
+import { firstOpening } from './gates.ts';
 import { announce, loadMembers, receiveHandshake, register } from './handshake.ts';
 import { Maintenance } from './maintenance.ts';
 import { Membership, type MembershipOptions, type MembershipView } from './membership.ts';
@@ -161,8 +162,8 @@ export class Gossip {
   /** A time (Unix ms) that has passed on every clock in the cluster; undefined if none is known. */
   agreedMs(ownMs: number, monoMs: number): number | undefined {
     // A configured peer that has never answered may be the one with the right clock.
-    const { peers, unidentified } = this.#membership;
-    return this.#votes.agreedMs(ownMs, [...peers, ...unidentified], monoMs);
+    const { peers, unknownUrls } = this.#membership;
+    return this.#votes.agreedMs(ownMs, [...peers, ...unknownUrls], monoMs);
   }
 
   step(node: Instant, input: MemoryInput): readonly GossipEffect[];
@@ -387,6 +388,8 @@ export class Gossip {
       });
     }
     this.#driftLog.update(membership, out);
+    const opening = firstOpening(membership);
+    if (opening !== undefined && node.unready === undefined) membership.announcements.open(opening);
     if (membership.isLoaded && membership.announcements.takeDue(monoMs))
       out.push({ kind: 'queue', input: { kind: 'publish' } });
     this.#peers.startBarrier(monoMs, out);

@@ -18,7 +18,7 @@ import {
   sameDescriptor,
   sameKeys,
 } from './descriptor.ts';
-import { Discovery } from './discovery.ts';
+import { discoverUrls } from './discovery.ts';
 import { PROTOCOL } from './protocol.ts';
 import { RemovalNotices } from './removal-notices.ts';
 import { replacedBy } from './replacement.ts';
@@ -59,11 +59,13 @@ export type MembershipView = Pick<
   | 'successorOf'
   | 'unidentified'
   | 'unanswered'
+  | 'unknownUrls'
   | 'urlOf'
+  | 'urlsOf'
   | 'withIssuer'
   | 'hasRoomFor'
   | 'isGenuine'
-> & { readonly announcements: Pick<Announcements, 'own' | 'of' | 'revision'> };
+> & { readonly announcements: Pick<Announcements, 'own' | 'of' | 'has' | 'revision'> };
 
 export class Membership {
   #self: NodeDescriptor;
@@ -72,12 +74,17 @@ export class Membership {
   readonly announcements: Announcements;
   readonly removalNotices: RemovalNotices = new RemovalNotices();
   readonly #isGenuine: (descriptor: NodeDescriptor) => boolean;
-  readonly #discovery: Discovery | undefined;
+  readonly #hasDiscovery: boolean;
+  #configured: readonly string[];
   readonly #contacts: Contacts;
   readonly #members = new Map<string, NodeDescriptor>();
   /** Node IDs by the issuer bytes in their nonces, in hexadecimal. */
   readonly #issuers = new Map<string, string>();
   readonly #removed = new Set<string>();
+  /** The last URLs that removed nodes advertised. */
+  readonly #retiredUrls = new Set<string>();
+  /** By member, the syncs that have failed since it last answered. */
+  readonly #failures = new Map<string, number>();
   readonly #replaced = new Map<string, Replaced>();
   readonly #succession = new Succession();
   #refusals = new Map<string, string>();
@@ -93,7 +100,8 @@ export class Membership {
     this.#self = options.self;
     this.#isGenuine = options.isGenuine ?? (() => true);
     const { peers, intervalMs } = options;
-    this.#discovery = options.discovery ? new Discovery(peers) : undefined;
+    this.#hasDiscovery = options.discovery === true;
+    this.#configured = peers;
     this.#contacts = new Contacts(peers, intervalMs, seed);
     this.handshakes = this.#contacts.handshakes;
     this.announcements = new Announcements(
@@ -146,6 +154,15 @@ export class Membership {
     return this.#contacts.unanswered;
   }
 
+  /** The unidentified URLs at which no node of the cluster is known to have been. */
+  get unknownUrls(): readonly string[] {
+    const advertised = [this.#self, ...this.#members.values()].map(({ url }) => url);
+    return this.unidentified.filter((url) => {
+      if (advertised.includes(url) || this.#retiredUrls.has(url)) return false;
+      return !this.announcements.aliases.has(url);
+    });
+  }
+
   /** The members to gossip with. */
   get peers(): readonly string[] {
     return this.#isRemoved ? [] : this.present.map(({ node }) => node);
@@ -154,12 +171,28 @@ export class Membership {
   /** No peers are configured, so this node answers calls but starts no rounds. */
   get isPassive(): boolean {
     // With discovery, the members that are still to be loaded count as configured.
-    return this.#contacts.size === 0 && (this.#isLoaded || this.#discovery === undefined);
+    return this.#contacts.size === 0 && (this.#isLoaded || !this.#hasDiscovery);
   }
 
-  /** A member's URL: the configured one that it answers at, or else the one in its descriptor. */
+  /**
+   * Where to call a member: at the configured URL where it answers, or is expected. For a member that
+   * is not listed, each failed sync moves on to the next of its URLs.
+   */
   urlOf(node: string): string {
-    return this.#contacts.urlOf(node) ?? this.#members.get(node)?.url ?? '';
+    const identified = this.#contacts.identifiedUrlOf(node);
+    if (identified !== undefined) return identified;
+    const urls = this.urlsOf(node);
+    if (urls.length === 0) return this.#contacts.urlOf(node) ?? '';
+    const failures = this.#contacts.has(urls[0]!) ? 0 : (this.#failures.get(node) ?? 0);
+    return urls[failures % urls.length]!;
+  }
+
+  /** Where a member may answer: where it last did, where it advertises, and where others found it. */
+  urlsOf(node: string): readonly string[] {
+    const { aliases } = this.announcements;
+    const advertised = this.#members.get(node)?.url;
+    if (advertised === undefined) return [];
+    return [...new Set([aliases.of(node) ?? advertised, advertised, ...aliases.reported(node)])];
   }
 
   /** The node that has displaced this member at its URL, if any (succession.ts). */
@@ -193,22 +226,26 @@ export class Membership {
   /** Applies the current version of a `node` record. */
   observe(record: Record): void {
     this.announcements.observe(record);
+    const { aliases } = this.announcements;
     const { id, fields } = record;
     const descriptor = descriptorIn(record);
     if (id === this.self.node) {
       const isForeign = descriptor !== undefined && !sameKeys(descriptor, this.self);
       if (isForeign && this.#isLoaded) this.#isMisrepresented = true;
+      if (!this.#isLoaded) aliases.restore(fields['aliases']);
     }
-    if (fields['status'] === 'removed') this.#observeRemoved(id);
+    if (fields['status'] === 'removed') this.#observeRemoved(id, descriptor);
     else if (id !== this.self.node) this.#observeMember(id, descriptor, replacedBy(record));
-    this.#discovery?.observe(record);
-    this.#discover();
+    aliases.observe(id, this.#members.has(id) ? fields['aliases'] : undefined);
+    if (this.#hasDiscovery) this.configure(this.#configured);
   }
 
   /** Notes that all `node` records have been observed. */
   markLoaded(): void {
     this.#isLoaded = true;
     this.#isChanged = true;
+    for (const [node, url] of this.announcements.aliases.announced)
+      this.#contacts.recall(url, node);
   }
 
   /** Notes a handshake at a configured URL, or (null) one in which the peer called us. */
@@ -226,6 +263,8 @@ export class Membership {
     if (url === undefined) return;
     const expected = this.#expectedAt(url, descriptor);
     if (this.#succession.answered(node, url, expected)) this.#isChanged = true;
+    this.#failures.delete(node);
+    this.announcements.aliases.set(node, url === descriptor.url ? undefined : url);
   }
 
   /** Notes that a member runs as a new process. Call it before `heard`. */
@@ -250,16 +289,20 @@ export class Membership {
     if (isNews) this.#log(level, 'no KEM key for peer, skipping', fields);
   }
 
-  /** A member does not answer at its configured URL, so check whether another node is there. */
+  /** A member does not answer, so check whether another node is at its URL, or try its next one. */
   doubt(node: string): void {
+    if (this.#members.has(node)) this.#failures.set(node, (this.#failures.get(node) ?? 0) + 1);
     this.#contacts.doubt(node);
   }
 
   /** Replaces the configured URLs. */
   configure(urls: readonly string[]): void {
-    if (this.#discovery === undefined) this.#contacts.configure(urls);
-    this.#discovery?.configure(urls);
-    this.#discover();
+    this.#configured = urls;
+    this.#contacts.configure(
+      this.#hasDiscovery
+        ? discoverUrls(urls, this.#self, this.#members.values(), this.#retiredUrls)
+        : urls,
+    );
   }
 
   /** Returns true once after a peer has written different keys into this node's own record. */
@@ -306,7 +349,8 @@ export class Membership {
     return news;
   }
 
-  #observeRemoved(id: string): void {
+  #observeRemoved(id: string, last: NodeDescriptor | undefined): void {
+    if (last !== undefined) this.#retiredUrls.add(last.url);
     if (this.#removed.has(id)) return;
     this.#removed.add(id);
     const [descriptor, url] = [this.#members.get(id), this.urlOf(id)];
@@ -335,7 +379,10 @@ export class Membership {
     if (!this.hasRoomFor(id)) return;
     // Some node has heard from it, so it runs alongside its supposed successor.
     if (this.#replaced.delete(id)) this.#succession.heard(id, undefined);
-    if (known !== undefined && known.url !== descriptor.url) this.#succession.moved(id);
+    if (known !== undefined && known.url !== descriptor.url) {
+      this.#succession.moved(id);
+      this.announcements.aliases.set(id, undefined);
+    }
     if (known !== undefined && known.kem !== descriptor.kem) {
       this.#log('info', 'peer rotated its KEM key', { peer: id });
     }
@@ -361,6 +408,7 @@ export class Membership {
 
   #drop(id: string): void {
     this.#members.delete(id);
+    this.#failures.delete(id);
     this.#succession.forget(id);
     const issuer = toHex(issuerOf(id));
     if (this.#issuers.get(issuer) === id) this.#issuers.delete(issuer);
@@ -378,11 +426,6 @@ export class Membership {
       return advertised === url || isAlias;
     });
     return expected.map(({ node }) => node).filter((node) => node !== found.node);
-  }
-
-  #discover(): void {
-    if (this.#discovery)
-      this.#contacts.configure(this.#discovery.urls(this.#self, this.#members.values()));
   }
 
   #log(

@@ -36,6 +36,8 @@ export class Cluster {
   drops: (from: string, to: string, message: Message) => boolean = () => false;
   /** Which node a caller reaches at a URL, if not the one that the URL names. */
   readonly routes: Map<string, (from: string) => string> = new Map();
+  /** The URLs that a node lists from its next start, if not those of the first nodes. */
+  readonly peers = new Map<string, readonly string[]>();
   readonly #urls = new Map<string, string>();
   /** Messages delivered so far. */
   messages = 0;
@@ -85,7 +87,7 @@ export class Cluster {
   #open(node: string, options: RigOptions): Rig {
     const digestKey = [1, 2, 3, 4] as const;
     const self = this.#descriptorOf(node);
-    const peers = this.#names.map(urlOf).filter((url) => url !== self.url);
+    const peers = this.peers.get(node) ?? this.#names.map(urlOf).filter((url) => url !== self.url);
     const gossip = { self, peers, intervalMs: 1000, fanOut: 0, page: this.#page, digestKey };
     const protocol = this.protocols.get(node) ?? PROTOCOL;
     const { durability = 'local' } = options;

@@ -27,6 +27,6 @@ export function announcements(): Checker {
 }
 
 function isKnownTo({ disk }: NodeView, { id, release, policy }: NodeView): boolean {
-  const actual = { protocol: release ? 0 : PROTOCOL, settings: policy.fingerprints ?? {} };
-  return sameJson(readAnnouncement(disk.get('node', id)?.fields['announcement']), actual);
+  const { protocol, settings } = readAnnouncement(disk.get('node', id)?.fields['announcement']);
+  return protocol === (release ? 0 : PROTOCOL) && sameJson(settings, policy.fingerprints ?? {});
 }
