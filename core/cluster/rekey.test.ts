@@ -4,6 +4,7 @@ import { LIMITS } from '../contract/limits.ts';
 import type { Command } from '../modules.ts';
 import { type JsonBody, read } from '../testing/client.ts';
 import { Cluster, urlOf } from '../testing/cluster.ts';
+import { NamedHosts } from '../testing/named-hosts.ts';
 import { Rig } from '../testing/rig.ts';
 
 const fingerprint = 'next';
@@ -40,6 +41,19 @@ test('a member that could not take over the secret blocks the rotation', () => {
   cluster.restart('b', { database, facts });
   cluster.run(4);
   assert.match(rekey(cluster.rig('a'), 'a', 'b')['error'], /node b .* older version/);
+});
+
+test('a URL that has never answered blocks the rotation, but an absent or removed node does not', () => {
+  const cluster = new NamedHosts('a', 'b', 'c');
+  cluster.stop('b');
+  cluster.stop('c');
+  run(cluster.rig('a'), { kind: 'remove', node: 'c' });
+  cluster.reboot('a');
+  cluster.reload('a', ['b', 'c', 'd']);
+  cluster.run(4);
+  assert.match(rekey(cluster.rig('a'), 'a', 'b')['error'], /d.acme.internal has never answered/);
+  cluster.reload('a', ['b', 'c']);
+  assert.is(rekey(cluster.rig('a'), 'a', 'b')['generation'], 1);
 });
 
 test('a cluster node that was restarted in single-node mode cannot rotate alone', () => {

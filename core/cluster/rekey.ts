@@ -117,6 +117,12 @@ function obstacle(tx: Transaction): Refusal | undefined {
     const wasClustered = tx.select({ kind: 'node', limit: 2 }).length > 1;
     return wasClustered ? refusal('conflict', 'this node belongs to a cluster', fix) : undefined;
   }
+  // A node there would be left with the old secret.
+  const [unknown] = membership.unknownUrls;
+  if (unknown !== undefined) {
+    const fix = 'start the node there, or delete its URL from [gossip] peers and run: akamu reload';
+    return refusal('conflict', `the peer at ${unknown} has never answered`, fix);
+  }
   const old = membersOf(tx).find(({ node }) => !supports(membership, node, 'cluster-rekey'));
   if (old === undefined) return undefined;
   return refusal(
