@@ -373,6 +373,13 @@ export const OPTIONS = {
     max: 1,
     about: 'Give a node with an empty disk a new ID, so that it replaces its former self.',
   },
+  shortNames: {
+    default: 0,
+    min: 0,
+    max: 1,
+    swarm: [0, 0, 0, 1],
+    about: 'List peers by their full names, while they advertise short ones that do not resolve.',
+  },
   damagesPerHour: {
     default: 0,
     min: 0,

@@ -1,8 +1,11 @@
-// The peers in the config file of each simulated node.
+// The peers in the config file of each simulated node, and which machine a URL leads to.
 
 import { isJoiner } from '../plan/members.ts';
 import type { Options } from '../plan/options.ts';
 import type { Environment } from './environment.ts';
+
+const SCHEME = 'http://';
+const DOMAIN = '.internal';
 
 /**
  * The peer URLs in a node's configuration. In runs with `rules`, all nodes share one configuration,
@@ -16,7 +19,18 @@ export function peersOf(own: number, env: Environment, isReloaded = false): read
       // Nodes that have joined are added at the next configuration reload.
       return mayCall(own, index, options) || (isReloaded && env.bootOf(index) > 0);
     })
-    .map((index) => `http://${env.nodeName(index)}`);
+    .map((index) => `${SCHEME}${env.nodeName(index)}${options.shortNames === 1 ? DOMAIN : ''}`);
+}
+
+/**
+ * The machine at a URL; undefined if its name does not resolve. With `shortNames`, an advertised
+ * name resolves only for a joining node, which its peers do not list before a reload.
+ */
+export function machineAt(url: string, env: Environment): number | undefined {
+  const index = env.nodeIndex(url.slice(SCHEME.length).replace(DOMAIN, ''));
+  const { options } = env;
+  const resolves = options.shortNames === 0 || url.endsWith(DOMAIN) || isJoiner(index, options);
+  return resolves ? index : undefined;
 }
 
 /** Whether `other` is a configured peer: a joining node lists only node 0, and none lists it. */

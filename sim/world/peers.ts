@@ -18,6 +18,7 @@ import type { Environment } from './environment.ts';
 import type { Content, ContentOf, PeerContent } from './message.ts';
 import { type NodeKeys, opens } from './node-keys.ts';
 import { asSentBy, isReadable, knowsCall } from './older-messages.ts';
+import { machineAt } from './peer-urls.ts';
 
 /** The process that the transport belongs to. */
 export interface Owner extends LocalNode {
@@ -32,7 +33,6 @@ export interface Owner extends LocalNode {
 
 /** Relays and polls time out sooner than other calls. */
 const SHORT_TIMEOUT_MS = 5000;
-const URL_PREFIX = 'http://';
 const LOST = { why: 'lost', reason: 'no answer' } as const;
 
 export class Peers {
@@ -66,7 +66,11 @@ export class Peers {
       return;
     }
     const isShort = call.kind === 'relay' || call.kind === 'poll';
-    const to = this.#env.nodeIndex(call.url.slice(URL_PREFIX.length));
+    const to = machineAt(call.url, this.#env);
+    if (to === undefined) {
+      this.#owner.startTimer(0, () => done({ ...LOST, why: 'not taken' }));
+      return;
+    }
     const ours = call.kind === 'send-handshake' ? this.#admission.hello(call.url) : undefined;
     // A rebuilt node cannot open what is sealed to its former self, so that call times out.
     const isSealedToOther =
