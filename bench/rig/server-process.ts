@@ -14,6 +14,8 @@ export interface Launch {
   readonly command: string;
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
+  /** Its working directory, where Akamu keeps `data/` by default. Tests must set it. */
+  readonly cwd?: string;
   readonly logFile: string;
   /** Answers 200 once the server is ready. */
   readonly readyUrl: string;
@@ -38,7 +40,8 @@ export class ServerProcess {
   static async start(launch: Launch): Promise<ServerProcess> {
     const log = openSync(launch.logFile, 'a');
     const env = { ...process.env, ...launch.env };
-    const child = spawn(launch.command, launch.args, { stdio: ['ignore', log, log], env });
+    const { command, args, cwd } = launch;
+    const child = spawn(command, args, { stdio: ['ignore', log, log], env, cwd });
     closeSync(log);
     const server = new ServerProcess(child, launch);
     try {

@@ -1,7 +1,7 @@
 // Calls every admin route on real nodes and checks each response against the OpenAPI document.
 // GET routes are called automatically. A new route with another method needs a call here.
 
-import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -234,10 +234,12 @@ listen_addr = "127.0.0.1:${port}"
     name: 'akamu',
     command: process.execPath,
     args: [PROGRAM, 'serve', '--config', file],
+    cwd: directory,
     logFile: join(directory, 'log'),
     readyUrl: `${url}/readyz`,
   });
   try {
+    assert.ok(existsSync(join(directory, 'data/ca')), 'the CA stays out of the checkout');
     const api = new ApiClient(url, coverage);
     await api.ok('GET', '/admin/session');
     await api.ok('GET', '/admin/config');

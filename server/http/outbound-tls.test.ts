@@ -170,7 +170,7 @@ test('a server uses the policy for syslog and both channels, and notify test rep
   const logFile = join(directory, 'log');
   const server = await ServerProcess.start({
     ...{ name: 'akamu', command: process.execPath, args: [PROGRAM, 'serve', '-c', file] },
-    ...{ logFile, readyUrl: `http://${admin}/readyz` },
+    ...{ cwd: directory, logFile, readyUrl: `http://${admin}/readyz` },
   });
   closers.push(() => server.stop());
   await until(
