@@ -128,8 +128,9 @@ test('in a cluster any node does it, before anybody told it of the certificate',
     const reply = await fetch(`${b.url}/admin/revoke`, { method: 'POST', headers, body });
     assert.is(reply.status, 200, await reply.text());
     const revokedAtA = async (): Promise<boolean> => {
-      const again = await fetch(`${a.url}/admin/revoke`, { method: 'POST', headers, body });
-      return ((await again.json()) as { changed: boolean }).changed === false;
+      const path = `/admin/certs/${serial}`;
+      const shown = await fetch(`${a.url}${path}`, { headers: a.asHost('GET', path) });
+      return ((await shown.json()) as { state: string }).state === 'revoked';
     };
     await until(revokedAtA, () => `a never heard of it:\n${a.lines.join('\n')}`);
   } finally {
