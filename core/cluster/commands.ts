@@ -73,7 +73,7 @@ function memberStatus(
   { node }: NodeDescriptor,
 ) {
   const { membership, rounds } = cluster;
-  const { answeredMonoMs, agrees, origin } = cluster.peers.statusOf(node);
+  const { answeredMonoMs, calledMonoMs, agrees, origin } = cluster.peers.statusOf(node);
   const seen = rounds.seenBy(node);
   const ours = vectorOf(state);
   const blocked = cluster.peers.blocked(node, tx.now.monoMs) ?? null;
@@ -90,6 +90,7 @@ function memberStatus(
     /** The direction in which calls fail, if those in the other direction work. */
     blocked,
     lastExchangeMs: answeredMonoMs === undefined ? null : tx.now.monoMs - answeredMonoMs,
+    lastCallMs: calledMonoMs === undefined ? null : tx.now.monoMs - calledMonoMs,
     /** As of the last sync: events that it lacks (`there`) and that this node lacks (`here`). */
     lagEvents: seen === undefined ? null : { there: lag(ours, seen), here: lag(seen, ours) },
     digest: agrees === false ? 'different' : isEqual ? 'equal' : 'unknown',

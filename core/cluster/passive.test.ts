@@ -3,6 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { encodeRequest } from '../crdt/delta.ts';
+import { syncRequest } from '../crdt/receive.ts';
 import { descriptorOf, urlOf } from '../testing/cluster.ts';
 import { Rig } from '../testing/rig.ts';
 
@@ -37,6 +38,16 @@ test('a node without configured peers asks one back that calls it and has seen m
     scan: null,
     clockMs: 0,
   });
+  node.submit({ kind: 'sync-request', exchange: 1, from: 'b', ask, push: null });
+  assert.equal(sent(node), ['reply', 'send-sync']);
+});
+
+test('a node without configured peers retries a peer that failed when that peer calls', () => {
+  const node = rig();
+  node.submit({ kind: 'handshake', url: null, descriptor: descriptorOf('b') });
+  node.submit({ kind: 'unreachable', peer: 'b', reason: 'connection refused' });
+  const ask = encodeRequest(syncRequest(node.node.context.replica, 'b'));
+  sent(node);
   node.submit({ kind: 'sync-request', exchange: 1, from: 'b', ask, push: null });
   assert.equal(sent(node), ['reply', 'send-sync']);
 });

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import type { Json } from '../lib/json.ts';
 import { LIMITS } from '../lib/limits.ts';
 import { Client, derOf, path, serialIn } from '../testing/client.ts';
-import { Cluster } from '../testing/cluster.ts';
+import { Cluster, urlOf } from '../testing/cluster.ts';
 import type { Rig } from '../testing/rig.ts';
 import type { Durability } from './contract.ts';
 
@@ -168,6 +168,17 @@ test('local durability and a cluster of one wait for nothing', () => {
     assert.is(client.revoke(pem).status, 200);
     assert.equal([outcomes(a), syncs(a)], [[], []]);
   }
+});
+
+test('an answer does not wait for a peer that calls this node but cannot be called', () => {
+  const { cluster, a, serial } = started('replicated', ['a', 'b']);
+  cluster.routes.set(urlOf('b'), () => 'nowhere');
+  cluster.run(10);
+  cluster.drops = (from) => from === 'a';
+  cluster.run(2);
+  startRevocation(a, serial, 900);
+  assert.equal(outcomes(a), ['unreplicated']);
+  assert.is(a.node.context.gossip!.peers.blocked('b', a.now.monoMs), 'outgoing');
 });
 
 test.run();

@@ -12,6 +12,8 @@ import type { Rounds } from './rounds.ts';
 
 export interface PeerStatus {
   readonly answeredMonoMs?: number | undefined;
+  /** When it last answered a sync that was not reversed. */
+  readonly calledMonoMs?: number | undefined;
   /** Whether the digests matched at the last comparison. */
   readonly agrees?: boolean | undefined;
   /** Its current origin, which changes when it restarts. */
@@ -135,6 +137,7 @@ export class Peers {
       const before = this.statusOf(peer);
       this.#status.set(peer, {
         answeredMonoMs: isResponse ? monoMs : before.answeredMonoMs,
+        calledMonoMs: isResponse && !isReversed ? monoMs : before.calledMonoMs,
         agrees: agrees ?? before.agrees,
         origin: origin ?? before.origin,
         isOursReversed: isResponse ? isReversed : before.isOursReversed,

@@ -134,6 +134,18 @@ test('a peer that was left alone and calls is there again', () => {
   assert.ok(schedule.ask('b', 3));
 });
 
+test('calls from a peer do not show that it answers, and its last ones do not suggest a firewall', () => {
+  const schedule = rounds(0, ['b']);
+  schedule.failed('b', 0);
+  schedule.heard('b', 100, undefined);
+  assert.equal([schedule.isAnswering('b'), schedule.onlyCallsUs('b', 200)], [false, false]);
+  schedule.heard('b', 10_000, undefined);
+  assert.equal([schedule.isAnswering('b'), schedule.onlyCallsUs('b', 10_001)], [false, true]);
+  assert.not(schedule.onlyCallsUs('b', 20_000), 'it has stopped calling');
+  schedule.answered('b', 20_000);
+  assert.equal([schedule.isAnswering('b'), schedule.onlyCallsUs('b', 20_001)], [true, false]);
+});
+
 test('a peer whose answer is refused is left alone although it calls, until its time has come', () => {
   const schedule = rounds(0, ['b']);
   schedule.failed('b', 0, true);

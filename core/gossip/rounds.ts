@@ -177,7 +177,8 @@ export class Rounds {
       heardMonoMs,
       goneMonoMs = Number.POSITIVE_INFINITY,
     } = this.#peers.get(name)!;
-    return !isRefused && heardMonoMs! > goneMonoMs;
+    // A node that shuts down also makes its last calls after it has stopped listening.
+    return !isRefused && heardMonoMs! > goneMonoMs + LIMITS.directSyncMs;
   }
 
   /** How long an unreachable peer has been failing. */

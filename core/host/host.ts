@@ -90,6 +90,8 @@ export class Host {
 
   /** Runs an admin command. `by` names the operator, for the log. */
   command<C extends Command>(command: C, answered: Answered<ResultOf<C>>, by?: string): void {
+    // A peer would wait in vain for the response to a sync that a stopping node has fetched.
+    if (command.kind === 'leave') this.#poller.stop();
     const request = this.open(answered as Answered<Result>);
     this.submit({ kind: 'command', request, command, ...(by !== undefined && { by }) });
   }

@@ -4,10 +4,10 @@
 //
 //   this node                                                     the peer
 //      │◄──────────────────────────────────────────── a sync request ─┤
-//      ├─ its response, with an invitation ──────────────────────────►│
-//      │◄───────────────────────────── a poll, held for up to a second ─┤
+//      ├─ our response, with an invitation ──────────────────────────►│
+//      │◄─────────────────────────── a poll, held for up to a second ─┤
 //      ├─ our sync request ──────────────────────────────────────────►│
-//      │◄──────────────────────── the next poll, with its response ───┤
+//      │◄────────────────────────── the next poll, with its response ─┤
 //
 // Invariants: a sync ends exactly once, by whichever route answers first. It is reversed only after
 // a direct call has failed or hung while the peer was polling, and direct calls are still tried.

@@ -72,6 +72,22 @@ test('a cluster is not well when a node is missing, silent, unready or of anothe
   for (const change of sick) assert.not.ok(isHealthy({ ...HEALTHY, ...change }));
 });
 
+test('a one-way link is a failure, and the page names its direction within 80 columns', () => {
+  const cases = [
+    ['outgoing', false, 'this node cannot call http://b:1 (connection refused), but it can call'],
+    ['incoming', true, 'http://b:1 cannot call this node, but this node can call it'],
+  ] as const;
+  for (const [blocked, reachable, text] of cases) {
+    const members = [{ ...HEALTHY.members[0]!, blocked, reachable }];
+    const reasons = reachable ? {} : { 'http://b:1': 'connection refused' };
+    const page = statusPage({ ...HEALTHY, members, reasons }, painter(false));
+    assert.match(page.replace(/\s+/g, ' '), `one-way link ${text}`);
+    assert.not.match(page, 'unreachable');
+    assert.ok(page.split('\n').every((line) => line.length <= 80));
+    assert.not.ok(isHealthy({ ...HEALTHY, members, reasons }));
+  }
+});
+
 test('a closed feature gate names the node that it waits for, and is not a failure', () => {
   const member = { ...HEALTHY.members[0]!, protocol: 0 };
   const gate = { feature: 'settings-check', enabled: false, waitsFor: [member.node] } as const;

@@ -115,11 +115,11 @@ export async function memberAlerts(node: OperatorSide, upMs: number): Promise<re
   const others = answer.value.members.filter(
     ({ node: id }) => id !== node.cluster?.descriptor.node,
   );
-  return others.map(({ node: id, url, reachable, lastExchangeMs }) => ({
+  return others.map(({ node: id, url, reachable, lastCallMs }) => ({
     id: `member/${id}`,
     title: `The node at ${url} is unreachable`,
     lines: ['Check it: akamu cluster status', `If it is permanently gone: akamu node remove ${id}`],
-    reading: { kind: 'outage', downMs: reachable === true ? null : (lastExchangeMs ?? upMs) },
+    reading: { kind: 'outage', downMs: reachable === true ? null : (lastCallMs ?? upMs) },
   }));
 }
 

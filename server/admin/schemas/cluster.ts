@@ -40,6 +40,7 @@ const PEER = object('Peer', 'Another node, as seen from this one.', {
     ),
   ),
   lastExchangeMs: nullable(number('Milliseconds since the peer last answered a sync request.')),
+  lastCallMs: nullable(number('The same, but only for requests over a connection from this node.')),
   syncOverdue: flag(
     'True if the peer has not answered a sync request for four rotations through the peers. It may then be down even if reachable is true.',
   ),
