@@ -49,20 +49,18 @@ test('a file over the size limit is refused', () => {
   assert.is(ask(new Rig(), { kind: 'add-ca-file', ca: 'default', pem }).status, 413);
 });
 
-test('a chain record or a large file waits until every node supports it', () => {
+test('a chain record waits until every node supports it', () => {
   const cluster = new Cluster(['a', 'b']);
   const add = () => {
     const { database, facts } = cluster.rig('b');
     cluster.restart('b', { database: new Map(database), facts: new Map(facts) });
     cluster.run(4);
-    return [CHAIN_LABEL, 'x'.repeat(LIMITS.legacyCaFileLength + 1)].map((pem) => {
-      return ask(cluster.rig('a'), { kind: 'add-ca-file', ca: 'default', pem }).status;
-    });
+    return ask(cluster.rig('a'), { kind: 'add-ca-file', ca: 'default', pem: CHAIN_LABEL }).status;
   };
   cluster.protocols.set('b', 0);
-  assert.equal(add(), [409, 409]);
+  assert.is(add(), 409);
   cluster.protocols.clear();
-  assert.equal(add(), [200, 200]);
+  assert.is(add(), 200);
 });
 
 test.run();

@@ -51,8 +51,7 @@ export function addCaFile(
   { ca, pem, key }: Pick<CaFile, 'ca' | 'pem' | 'key'>,
   by: string | undefined,
 ) {
-  const length = pem.length + (key?.length ?? 0);
-  if (length > LIMITS.caFileLength) {
+  if (pem.length + (key?.length ?? 0) > LIMITS.caFileLength) {
     return refusal(
       'too_large',
       'the file is too large to replicate',
@@ -60,7 +59,7 @@ export function addCaFile(
     );
   }
   const gate = featureGate(tx.node, 'ca-chains');
-  if (!gate.enabled && (pem.includes(CHAIN_LABEL) || length > LIMITS.legacyCaFileLength)) {
+  if (!gate.enabled && pem.includes(CHAIN_LABEL)) {
     const waiting = gate.waitsFor.join(', ') || 'its first sync';
     return refusal(
       'conflict',

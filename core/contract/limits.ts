@@ -76,12 +76,13 @@ export const LIMITS = {
   /** Orders on one page of an account's list, and their authorizations in total. */
   ordersPage: 100,
   ordersPageAuthorizations: 1_000,
-  /** Characters in a CA file. The root CRL grows with each revocation, by about 70. */
-  caFileLength: 60_000,
-  /** The same while a member may not know this record kind, and would reject a larger field. */
-  legacyCaFileLength: 15_000,
+  /**
+   * Characters in a CA file. Versions that do not know this record kind reject larger fields. The
+   * root CRL grows with each revocation, by about 70.
+   */
+  caFileLength: 15_000,
   /** CA files on one page of the list. */
-  caFilesPage: 200,
+  caFilesPage: 500,
   /** Certificates recalled by one command: one page, in one transaction. */
   recalledAtOnce: 200,
   /** Notifications handled by one command. */

@@ -134,12 +134,12 @@ test('stored junk is not taken for the copy of the first key', () => {
   });
 });
 
-test('a root CRL takes hundreds of entries, and a full one does not block a renewal', () => {
+test('a root CRL takes 150 entries, and a full one does not block a renewal', () => {
   return withNode(async ({ config, akamuCa }) => {
-    growRootCrl(config, 800);
+    growRootCrl(config, 150);
     const revoked = await akamuCa('root-list', '--revoke', '1234');
     assert.is(revoked.code, 0, revoked.err);
-    growRootCrl(config, 1000);
+    growRootCrl(config, 300);
     assert.match((await akamuCa('root-list')).err, /too large to replicate.*ca new-root/s);
     const renewed = await akamuCa('renew', '--new-key');
     assert.is(renewed.code, 0, renewed.err);

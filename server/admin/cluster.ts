@@ -78,7 +78,6 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     method: 'POST',
     path: '/admin/gossip/remove',
     least: 'administrator',
-    tokenless: 'never',
     does: 'Remove a node from the cluster permanently.',
     returns: MEMBERSHIP,
     body: {

@@ -99,8 +99,8 @@ export interface Route {
   readonly isByCa?: true;
   /**
    * Before the first operator exists, programs on this host need no credentials once the node is ready.
-   * `never`: the route grants lasting access or permanently changes a CA or the cluster, and behind
-   * a local proxy everyone seems to be on this host.
+   * `never`: the route grants lasting access or permanently changes a CA, and behind a local
+   * proxy everyone seems to be on this host.
    */
   readonly tokenless?: 'never' | 'also while joining';
   /** What it does, in one sentence. */

@@ -106,20 +106,15 @@ const asHost = (node: Member) => (target: string, method: string) => node.asHost
 
 const NEED_CREDENTIALS = [
   'POST /admin/operators',
-  'PUT /admin/operators/{operator}',
-  'POST /admin/operators/{operator}/token',
-  'POST /admin/operators/{operator}/disable',
-  'DELETE /admin/operators/{operator}',
   'POST /admin/certs/sign',
   'POST /admin/certs/preview',
   'POST /admin/certs/create',
   'POST /admin/ca/{ca}/files',
   'POST /admin/gossip/register',
-  'POST /admin/gossip/remove',
   'POST /admin/gossip/secret',
 ];
 
-test('before the first operator, local programs cannot grant access, or change a CA or the cluster', async () => {
+test('before the first operator, local programs cannot grant access, or change a CA', async () => {
   assert.equal(await walk(a), allBut(200, { 403: NEED_CREDENTIALS }));
   assert.equal(await walk(a, asHost(a)), allBut(200));
   assert.equal(await walk(a, () => bearer(newToken().text)), allBut(401));

@@ -50,7 +50,7 @@ test('the metrics show how close the root CRL and the cluster secret are to thei
   };
   watchAuthorities(watched, { files: [], secret })();
   assert.match(metrics.render(), 'akamu_limit_usage_ratio{limit="secret_rotations"} 0.005\n');
-  assert.match(metrics.render(), /akamu_limit_usage_ratio\{limit="root_crl"\} 0\.00[5-9]/);
+  assert.match(metrics.render(), /akamu_limit_usage_ratio\{limit="root_crl"\} 0\.0[23]/);
 });
 
 test('the end of a CA and that of its root are told months ahead', () => {
