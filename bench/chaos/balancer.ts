@@ -1,13 +1,16 @@
-// The dumbest load balancer there is: TLS towards clients, and every request goes to a node picked
-// at random, whatever went where before.
+// A load balancer that terminates TLS and sends every request to a random node. With health checks,
+// it leaves out the nodes whose /readyz fails.
 // Invariant: it keeps no state about clients. A node that refuses the connection is passed over; a
 // connection that breaks after that breaks the client's too, since the request may have been done.
-// Never here: health checks, retries of requests that were sent.
+// Never here: retries of requests that were sent.
 
 import { readFileSync } from 'node:fs';
 import { Agent, request as forward, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { getText } from '../rig/server-process.ts';
 import type { TlsIdentity } from '../rig/tls-identity.ts';
+import { CHECK_TIMEOUT_MS, Health } from './health.ts';
 
 /** How long a node may keep a request, ms; clients wait about as long. */
 const ANSWER_LIMIT_MS = 30_000;
@@ -17,6 +20,9 @@ export interface Balancer {
   readonly counts: readonly number[];
   /** Takes a node out, or puts it back: what an operator does before stopping it. */
   readonly use: (node: number, isUsed: boolean) => void;
+  /** Until this call, every node counts as up. */
+  readonly startHealthChecks: () => void;
+  readonly health: readonly Health[];
   readonly close: () => void;
 }
 
@@ -29,6 +35,7 @@ export async function startBalancer(
 ): Promise<Balancer> {
   const counts = nodePorts.map(() => 0);
   const inUse = new Set(nodePorts.keys());
+  const health = nodePorts.map(() => new Health());
   const agents = nodePorts.map(() => new Agent({ keepAlive: true, maxSockets: 64 }));
   const server: Server = createServer(
     {
@@ -39,7 +46,10 @@ export async function startBalancer(
     (incoming, outgoing) => {
       const chunks: Buffer[] = [];
       incoming.on('data', (chunk: Buffer) => chunks.push(chunk));
-      incoming.on('end', () => give(incoming, outgoing, Buffer.concat(chunks), [...inUse]));
+      incoming.on('end', () => {
+        const candidates = [...inUse].filter((node) => health[node]!.isUp);
+        give(incoming, outgoing, Buffer.concat(chunks), candidates);
+      });
     },
   );
 
@@ -88,6 +98,14 @@ export async function startBalancer(
     request.end(body);
   }
 
+  async function checkHealth(node: number): Promise<void> {
+    const url = `http://127.0.0.1:${nodePorts[node]!}/readyz`;
+    while (server.listening) {
+      health[node]!.record((await getText(url, CHECK_TIMEOUT_MS)) !== undefined);
+      await sleep(health[node]!.pauseMs, undefined, { ref: false });
+    }
+  }
+
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen(port, '127.0.0.1', resolve);
@@ -98,6 +116,10 @@ export async function startBalancer(
       if (isUsed) inUse.add(node);
       else inUse.delete(node);
     },
+    startHealthChecks: () => {
+      for (const node of nodePorts.keys()) void checkHealth(node);
+    },
+    health,
     close: () => {
       server.close();
       server.closeAllConnections();

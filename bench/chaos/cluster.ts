@@ -22,6 +22,8 @@ export interface ClusterOptions {
   readonly tlsAlpnPort: number;
   readonly pick: (below: number) => number;
   readonly gossip?: Readonly<Record<string, number>>;
+  /** Of the links between nodes. Default: no delay. */
+  readonly roundTripMs?: number;
   /** The entry point of another build, which all nodes start as. */
   readonly program?: string;
   /** More of what every node is started with. */
@@ -53,7 +55,7 @@ export class TestCluster {
   readonly #databases: readonly FreshDatabase[];
 
   private constructor(
-    parts: Omit<TestCluster, 'close' | 'settled' | 'status'>,
+    parts: Omit<TestCluster, 'close' | 'settled' | 'status' | 'untilServing' | 'stopGracefully'>,
     databases: readonly FreshDatabase[],
   ) {
     this.baseUrl = parts.baseUrl;
@@ -105,7 +107,8 @@ export class TestCluster {
       [...kinds.keys()].map((from) =>
         Promise.all(
           [...kinds.keys()].map(async (to) => {
-            return from === to ? undefined : Link.open(linkPort(from, to), adminPorts[to]!);
+            if (from === to) return undefined;
+            return Link.open(linkPort(from, to), adminPorts[to]!, options.roundTripMs);
           }),
         ),
       ),
@@ -149,6 +152,24 @@ export class TestCluster {
       }
       await sleep(POLL_MS);
     }
+  }
+
+  /** Waits until the node is ready and the balancer's health checks agree. */
+  async untilServing(node: number): Promise<void> {
+    const akamu = this.nodes[node]!;
+    await untilReady(akamu);
+    await until(akamu, 'pass its health checks', async () => this.balancer.health[node]!.isSteady);
+  }
+
+  /** SIGTERM. Rejects unless the node still serves when the balancer first notices. */
+  async stopGracefully(node: number): Promise<void> {
+    const akamu = this.nodes[node]!;
+    const servesMeanwhile = async (): Promise<boolean> => {
+      while (akamu.isRunning && this.balancer.health[node]!.isSteady) await sleep(POLL_MS);
+      return (await getText(`${this.origins[node]!}/acme/directory`)) !== undefined;
+    };
+    const [hasServed] = await Promise.all([servesMeanwhile(), akamu.stop()]);
+    if (!hasServed) throw new Error(`node ${node} stopped serving before a health check failed`);
   }
 
   async close(): Promise<void> {

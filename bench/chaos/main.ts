@@ -1,8 +1,8 @@
 // `npm run cluster`: three real nodes, on SQLite, PostgreSQL and MariaDB, behind a balancer that picks
-// a node at random for every request. First nothing is wrong, and clients must not notice that there
-// are several nodes; then one fault follows another, and after each of them, once healed, every node
-// must show everything that any of them has acknowledged. With `--from` the nodes begin as an earlier
-// release, and are upgraded one after the other before the faults.
+// a healthy node at random for every request. First nothing is wrong, and clients must not notice that
+// there are several nodes. Then one fault follows another. Once it is healed, every node must show
+// everything that any of them has acknowledged. With `--from` the nodes begin as an earlier release,
+// and are upgraded one after the other before the faults.
 // Invariant: a part that did not take place is counted as skipped, never as passed.
 
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
@@ -19,9 +19,10 @@ import { Prng } from '../rig/prng.ts';
 import { startResponder } from '../rig/responder.ts';
 import { atExit } from '../rig/scope.ts';
 import { conclude } from '../rig/verdict.ts';
+import { Availability } from './availability.ts';
 import { TestCluster } from './cluster.ts';
 import { missingFor } from './databases.ts';
-import { eachOnce, Nemesis } from './nemesis.ts';
+import { eachOnce, Nemesis, obstacleTo } from './nemesis.ts';
 import { readOptions } from './options.ts';
 import { unpackRelease, upgradeNode } from './upgrade.ts';
 
@@ -33,19 +34,37 @@ const START_LIMIT_MS = 60_000;
 const CALM_MS = 500;
 const MAX_SHOWN = 20;
 /** For one fault and its examination. A test that hangs prints the end of the nodes' logs. */
-const TIMEOUT_MS = 240_000;
+const TIMEOUT_MS = 300_000;
 
 const options = readOptions();
-const { seed, flows, clients: clientCount, seconds } = options;
+const {
+  seed,
+  flows,
+  clients: clientCount,
+  seconds,
+  graceSecs,
+  intervalSecs,
+  roundTripMs,
+} = options;
 const wanted = options.databases;
 const databases = wanted.map((kind) => (missingFor(kind) === undefined ? kind : 'sqlite'));
-const skipped = wanted.filter((kind) => missingFor(kind) !== undefined);
+const faults = options.faults.filter((name) => obstacleTo(name, databases) === undefined);
+const skipped = [
+  ...wanted.flatMap((kind) => {
+    const variable = missingFor(kind);
+    return variable === undefined ? [] : `a node on ${kind}: ${variable} is not set`;
+  }),
+  ...options.faults.flatMap((name) => {
+    const obstacle = obstacleTo(name, databases);
+    return obstacle === undefined ? [] : `the fault "${name}": ${obstacle}`;
+  }),
+];
 const duration = options.isEachOnce ? '--each' : `--seconds ${seconds}`;
 say(`cluster test: --seed ${seed} --flows ${flows} --clients ${clientCount} ${duration}`);
+say(`timing          --grace ${graceSecs} --interval ${intervalSecs} --latency ${roundTripMs}`);
 say(`chosen faults   ${options.faults.join(',')}`);
 say(`nodes           ${databases.join(', ')}`);
-for (const kind of skipped)
-  say(`skipped         a node on ${kind}: ${missingFor(kind)} is not set`);
+for (const part of skipped) say(`skipped         ${part}`);
 
 const prng = new Prng(seed);
 const directory = mkdtempSync(join(tmpdir(), 'akamu-cluster-'));
@@ -59,6 +78,9 @@ const cluster = await TestCluster.start({
   ...(options.from !== undefined && {
     program: unpackRelease(options.from, directory),
   }),
+  gossip: { interval_secs: intervalSecs },
+  roundTripMs,
+  each: { hasShutdownDelay: options.isEachOnce || seconds > 0 },
   dnsAddress: `127.0.0.1:${names.port}`,
   httpPort: responder.port,
   tlsAlpnPort: await freeStablePort(),
@@ -68,11 +90,13 @@ const cluster = await TestCluster.start({
 let [passed, failed, shown, shownExcused] = [0, 0, 0, 0];
 const gate = new Gate({ isCluster: true });
 const ledger = new Ledger({ isCluster: true });
+const availability = new Availability(ledger.violations);
 const world = {
   directoryUrl: `${cluster.baseUrl}/acme/directory`,
   gate,
   ledger,
   keyAuthorizations: responder.keyAuthorizations,
+  observer: availability,
 };
 const clients = Array.from({ length: clientCount }, (_, index) => {
   return new CrashClient(world, new Prng(seed, index + 1), `client-${index}`);
@@ -103,25 +127,28 @@ for (const [trouble, count] of Object.entries(gate.troubles)) {
 }
 await examineAll('no fault', true);
 if (options.from !== undefined) await upgradeAll();
+// Not before the upgrade: release fdf05c6 has no /readyz on its ACME listener.
+cluster.balancer.startHealthChecks();
+const graceMs = graceSecs * 1000;
 const patience = setTimeout(() => {
   say('the test hangs');
   showLogs();
   process.exit(1);
-}, TIMEOUT_MS);
+}, TIMEOUT_MS + graceMs);
 
 const backups = join(directory, 'backups');
 mkdirSync(backups);
-const nemesis = new Nemesis(cluster, gate, prng, databases, backups);
+const nemesis = new Nemesis({ cluster, gate, availability, prng, databases, backups, graceMs });
 const endMs = performance.now() + seconds * 1000;
-const planned = options.isEachOnce ? [...eachOnce(options.faults)] : undefined;
+const planned = options.isEachOnce ? [...eachOnce(faults)] : undefined;
 const isOver = (): boolean => (planned ? planned.length === 0 : performance.now() >= endMs);
-while (!isOver()) {
+while (faults.length > 0 && !isOver()) {
   patience.refresh();
   let what: string;
   try {
-    what = await nemesis.strike(ledger, planned?.splice(0, 1) ?? options.faults);
+    what = await nemesis.strike(ledger, planned?.splice(0, 1) ?? faults);
   } catch (error) {
-    what = `a fault that could not be undone: ${(error as Error).message}`;
+    what = `a fault that the cluster did not survive: ${(error as Error).message}`;
     ledger.violations.push(what);
   }
   await sleep(CALM_MS);
@@ -200,8 +227,8 @@ function report(): void {
   );
   const sorted = settleMs.toSorted((left, right) => left - right);
   const at = (part: number): number => Math.round(sorted[Math.floor((sorted.length - 1) * part)]!);
-  const faults = [...nemesis.struck].map(([name, count]) => `${count} ${name}`);
-  say(`faults          ${faults.length === 0 ? 'none' : faults.join(', ')}`);
+  const struck = [...nemesis.struck].map(([name, count]) => `${count} ${name}`);
+  say(`faults          ${struck.length === 0 ? 'none' : struck.join(', ')}`);
   say(`acknowledged    ${ledger.certificates.size} certificates, ${revoked.length} revocations`);
   say(
     `checks          ${ledger.checks}; ${ledger.excused.length} stale reads or failed flows excused in partitions`,

@@ -1,68 +1,122 @@
-// Faults on a cluster of real processes: stops, kills, standstills, cut links, a clock that is wrong, an old
-// backup. One at a time, each undone before it returns, so that whoever calls can examine between.
+// Faults on a cluster of real processes: stops, crashes, standstills, cut links, a hung disk, a wrong
+// clock, an old backup. Each is healed before the next, so that the caller can examine the nodes.
 // Invariant: which fault comes when follows from the seed; what the machine makes of it is its own.
 
-import { cpSync, existsSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Gate } from '../crash/gate.ts';
 import type { Ledger } from '../crash/ledger.ts';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
+import type { Link } from '../rig/link.ts';
 import type { Prng } from '../rig/prng.ts';
+import type { Availability } from './availability.ts';
 import { type TestCluster, untilReady } from './cluster.ts';
 import type { DatabaseKind } from './databases.ts';
+import { hungDiskArguments } from './hung-disk.ts';
+
+export interface Target {
+  readonly cluster: TestCluster;
+  readonly gate: Gate;
+  readonly availability: Availability;
+  readonly prng: Prng;
+  readonly databases: readonly DatabaseKind[];
+  /** A directory for copies of databases. */
+  readonly backups: string;
+  /** Flows that start this long into a lasting fault must succeed. */
+  readonly graceMs: number;
+}
+
+type Direction = 'outbound' | 'inbound';
 
 interface Fault {
   readonly name: string;
   readonly weight: number;
-  /** Running nodes may be unable to reach each other. No other fault excuses anything. */
+  /**
+   * Running nodes may be unable to exchange data, which excuses stale reads, and failed flows that
+   * start before the grace period is over. No other fault excuses anything.
+   */
   readonly partitions?: true;
+  readonly needsSqlite?: true;
   readonly strike: (nemesis: Nemesis) => Promise<string>;
 }
 
-const FAULTS: readonly Fault[] = [
-  { name: 'restart', weight: 25, strike: (nemesis) => nemesis.restart() },
-  { name: 'kill', weight: 30, strike: (nemesis) => nemesis.kill([]) },
-  { name: 'kill all', weight: 5, strike: (nemesis) => nemesis.killAll() },
-  { name: 'standstill', weight: 15, partitions: true, strike: (nemesis) => nemesis.reportStall() },
-  { name: 'one-way cut', weight: 15, partitions: true, strike: (nemesis) => nemesis.cutOneWay() },
-  { name: 'isolation', weight: 15, partitions: true, strike: (nemesis) => nemesis.isolate() },
-  { name: 'wrong clock', weight: 10, strike: (nemesis) => nemesis.wrongClock() },
-  { name: 'old backup', weight: 10, strike: (nemesis) => nemesis.oldBackup() },
+const BRIEF_FAULTS: readonly Fault[] = [
+  { name: 'restart', weight: 20, strike: (it) => it.restart() },
+  { name: 'rolling restart', weight: 5, strike: (it) => it.rollingRestart() },
+  { name: 'kill', weight: 30, strike: (it) => it.kill() },
+  { name: 'kill all', weight: 5, strike: (it) => it.killAll() },
+  { name: 'crash loop', weight: 5, strike: (it) => it.crashLoop() },
+  { name: 'standstill', weight: 15, partitions: true, strike: (it) => it.reportStall() },
+  { name: 'isolation', weight: 15, partitions: true, strike: (it) => it.isolate() },
+  { name: 'wrong clock', weight: 10, strike: (it) => it.wrongClock() },
+  { name: 'old backup', weight: 10, needsSqlite: true, strike: (it) => it.oldBackup() },
 ];
 
+/** These outlast the grace period. */
+const LASTING_FAULTS: readonly Fault[] = [
+  { name: 'one-way cut', weight: 5, partitions: true, strike: (it) => it.cutOneWay() },
+  { name: 'outbound cut', weight: 3, partitions: true, strike: (it) => it.cutAll('outbound') },
+  { name: 'inbound cut', weight: 3, partitions: true, strike: (it) => it.cutAll('inbound') },
+  {
+    name: 'hung disk',
+    weight: 5,
+    partitions: true,
+    needsSqlite: true,
+    strike: (it) => it.hangDisk(),
+  },
+];
+
+const FAULTS = [...BRIEF_FAULTS, ...LASTING_FAULTS];
+
 export const FAULT_NAMES: readonly string[] = FAULTS.map(({ name }) => name);
+
+/** Names for several faults at once. */
+export const FAULT_GROUPS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['brief', BRIEF_FAULTS.map(({ name }) => name)],
+  ['lasting', LASTING_FAULTS.map(({ name }) => name)],
+]);
 
 /** An order in which each fault strikes once. A backup is taken first, to be restored later. */
 export function eachOnce(names: readonly string[]): readonly string[] {
   return [...names.filter((name) => name === 'old backup'), ...names];
 }
 
+/** Why this fault cannot be injected into nodes with these databases, if it cannot. */
+export function obstacleTo(name: string, databases: readonly DatabaseKind[]): string | undefined {
+  const { needsSqlite = false } = FAULTS.find((fault) => fault.name === name)!;
+  if (!needsSqlite || databases.includes('sqlite')) return undefined;
+  return 'no node is on SQLite, and this test cannot reach the disk of a database server';
+}
+
 const DOWN_MS = { low: 50, high: 4_000 } as const;
 const CUT_MS = { low: 500, high: 6_000 } as const;
+/** How long a process in a crash loop survives after it has reached its stage. */
+const LIFE_MS = { low: 20, high: 600 } as const;
+const CRASH_ROUNDS = 3;
+/** How long a fault lasts after its grace period: several health checks and gossip rounds. */
+const JUDGED_MS = 8_000;
 const CLOCK_OFF_MS = 10_000;
 const SETTLE_MS = 30_000;
 
 export class Nemesis {
   readonly #cluster: TestCluster;
   readonly #gate: Gate;
+  readonly #availability: Availability;
   readonly #prng: Prng;
   readonly #databases: readonly DatabaseKind[];
   readonly #backups: string;
+  readonly #graceMs: number;
   readonly struck: Map<string, number> = new Map();
 
-  constructor(
-    cluster: TestCluster,
-    gate: Gate,
-    prng: Prng,
-    databases: readonly DatabaseKind[],
-    backups: string,
-  ) {
-    this.#cluster = cluster;
-    this.#gate = gate;
-    this.#prng = prng;
-    this.#databases = databases;
-    this.#backups = backups;
+  constructor(target: Target) {
+    this.#cluster = target.cluster;
+    this.#gate = target.gate;
+    this.#availability = target.availability;
+    this.#prng = target.prng;
+    this.#databases = target.databases;
+    this.#backups = target.backups;
+    this.#graceMs = target.graceMs;
   }
 
   /** Injects and heals one of these faults, and returns a description of it. */
@@ -70,26 +124,53 @@ export class Nemesis {
     const faults = FAULTS.filter(({ name }) => names.includes(name));
     let at = this.#prng.between(0, faults.reduce((sum, { weight }) => sum + weight, 0) - 1);
     const fault = faults.find(({ weight }) => (at -= weight) < 0)!;
+    for (const node of this.#cluster.nodes.keys()) await this.#cluster.untilServing(node);
     ledger.isPartitioned = fault.partitions ?? false;
     this.struck.set(fault.name, (this.struck.get(fault.name) ?? 0) + 1);
     return `${fault.name} ${await fault.strike(this)}`;
   }
 
-  /** SIGTERM, some time, and another process; the balancer is not told. */
+  /** SIGTERM, a pause, and a new process. The balancer learns of it only from its health checks. */
   async restart(): Promise<string> {
     const node = this.#pick();
     const downMs = this.#prng.between(DOWN_MS.low, DOWN_MS.high);
-    await this.#cluster.nodes[node]!.stop();
-    await this.#restart(node, downMs, [], async () => {});
+    const flows = await this.#availability.require('none', () => this.#stopAndStart(node, downMs));
+    return `of node ${node}, down for ${downMs} ms (${flows})`;
+  }
+
+  async rollingRestart(): Promise<string> {
+    const flows = await this.#availability.require('none', async () => {
+      for (const node of this.#cluster.nodes.keys()) await this.#stopAndStart(node, 0);
+    });
+    return `of all nodes (${flows})`;
+  }
+
+  /** SIGKILL, a pause, and a new process. */
+  async kill(): Promise<string> {
+    const node = this.#pick();
+    const downMs = this.#prng.between(DOWN_MS.low, DOWN_MS.high);
+    await this.#restart(node, downMs);
     return `of node ${node}, down for ${downMs} ms`;
   }
 
-  /** SIGKILL, some time, and another process. */
-  async kill(nodeArguments: readonly string[]): Promise<string> {
+  /** Kills each new process: while it starts, once it is ready, or once it has clients. */
+  async crashLoop(): Promise<string> {
     const node = this.#pick();
-    const downMs = this.#prng.between(DOWN_MS.low, DOWN_MS.high);
-    await this.#restart(node, downMs, nodeArguments, async () => {});
-    return `of node ${node}, down for ${downMs} ms`;
+    const akamu = this.#cluster.nodes[node]!;
+    const stages = [() => this.#cluster.untilServing(node), () => {}, () => untilReady(akamu)];
+    const flows = await this.#availability.require('allowed', async () => {
+      for (let round = 0; round < CRASH_ROUNDS; round++) {
+        for (const reachStage of stages) {
+          await reachStage();
+          await sleep(this.#prng.between(LIFE_MS.low, LIFE_MS.high));
+          if (!akamu.isRunning) throw new Error(`node ${node} ended by itself`);
+          await akamu.kill();
+          akamu.launch();
+        }
+      }
+      await untilReady(akamu);
+    });
+    return `of node ${node} with ${CRASH_ROUNDS * stages.length} crashes (${flows})`;
   }
 
   async killAll(): Promise<string> {
@@ -113,34 +194,49 @@ export class Nemesis {
   async cutOneWay(): Promise<string> {
     const from = this.#pick();
     const to = this.#others(from)[this.#prng.between(0, this.#others(from).length - 1)]!;
-    const forMs = this.#prng.between(CUT_MS.low, CUT_MS.high);
-    this.#cluster.links[from]![to]!.cut();
-    await sleep(forMs);
-    this.#cluster.links[from]![to]!.heal();
-    return `from node ${from} to node ${to} for ${forMs} ms`;
+    const flows = await this.#cut([this.#cluster.links[from]![to]!]);
+    return `from node ${from} to node ${to} (${flows})`;
+  }
+
+  /** A firewall drops all connections that a node opens to its peers, or that they open to it. */
+  async cutAll(direction: Direction): Promise<string> {
+    const node = this.#pick();
+    return `of node ${node} (${await this.#cut(this.#links(node, direction))})`;
   }
 
   async isolate(): Promise<string> {
     const node = this.#pick();
     const forMs = this.#prng.between(CUT_MS.low, CUT_MS.high);
-    const links = this.#others(node).flatMap((other) => [
-      this.#cluster.links[node]![other]!,
-      this.#cluster.links[other]![node]!,
-    ]);
+    const links = [...this.#links(node, 'outbound'), ...this.#links(node, 'inbound')];
     for (const link of links) link.cut();
     await sleep(forMs);
     for (const link of links) link.heal();
     return `of node ${node} for ${forMs} ms`;
   }
 
+  /** Commits on the SQLite node hang. Afterwards it must recover without a restart. */
+  async hangDisk(): Promise<string> {
+    const node = this.#databases.indexOf('sqlite');
+    const marker = join(this.#cluster.nodes[node]!.directory, 'disk-hangs');
+    await this.#restart(node, 0, hungDiskArguments(marker));
+    await this.#cluster.untilServing(node);
+    writeFileSync(marker, '');
+    const flows = await this.#outlast();
+    const wasUp = this.#cluster.balancer.health[node]!.isUp;
+    rmSync(marker);
+    if (wasUp) throw new Error(`node ${node} stayed ready with a hung disk (${flows})`);
+    await untilReady(this.#cluster.nodes[node]!);
+    return `of node ${node} (${flows})`;
+  }
+
   /** The node's next process has a clock that is off by 10 s; the one after it is right again. */
   async wrongClock(): Promise<string> {
     const node = this.#pick();
     const offMs = this.#prng.chance(50) ? CLOCK_OFF_MS : -CLOCK_OFF_MS;
-    await this.#restart(node, 100, clockArguments(offMs), async () => {});
+    await this.#restart(node, 100, clockArguments(offMs));
     const forMs = this.#prng.between(CUT_MS.low, CUT_MS.high);
     await sleep(forMs);
-    await this.#restart(node, 100, [], async () => {});
+    await this.#restart(node, 100);
     return `of node ${node}, off by ${offMs} ms for ${forMs} ms`;
   }
 
@@ -150,7 +246,6 @@ export class Nemesis {
    */
   async oldBackup(): Promise<string> {
     const node = this.#databases.indexOf('sqlite');
-    if (node < 0) return 'skipped: no node has a database that is a file';
     const { directory } = this.#cluster.nodes[node]!;
     const backup = join(this.#backups, `node-${node}`);
     const hadOne = existsSync(backup);
@@ -171,11 +266,30 @@ export class Nemesis {
     return hadOne ? `on node ${node}` : `of node ${node} was taken`;
   }
 
+  async #cut(links: readonly Link[]): Promise<string> {
+    for (const link of links) link.cut();
+    const flows = await this.#outlast();
+    for (const link of links) link.heal();
+    return flows;
+  }
+
+  /** Keeps the current fault beyond the grace period, and judges the flows that start after it. */
+  async #outlast(): Promise<string> {
+    await this.#availability.gracePeriod(this.#graceMs);
+    const flows = await this.#availability.require('none', () => sleep(JUDGED_MS));
+    return `after ${this.#graceMs / 1000} s, ${flows}`;
+  }
+
+  async #stopAndStart(node: number, downMs: number): Promise<void> {
+    await this.#cluster.stopGracefully(node).finally(() => this.#restart(node, downMs));
+    await this.#cluster.untilServing(node);
+  }
+
   async #restart(
     node: number,
     downMs: number,
-    nodeArguments: readonly string[],
-    meanwhile: () => Promise<void>,
+    nodeArguments: readonly string[] = [],
+    meanwhile: () => Promise<void> = async () => {},
   ): Promise<void> {
     const akamu: AkamuProcess = this.#cluster.nodes[node]!;
     await akamu.kill();
@@ -187,6 +301,13 @@ export class Nemesis {
 
   #pick(): number {
     return this.#prng.between(0, this.#cluster.nodes.length - 1);
+  }
+
+  #links(node: number, direction: Direction): readonly Link[] {
+    const { links } = this.#cluster;
+    return this.#others(node).map((other) => {
+      return direction === 'outbound' ? links[node]![other]! : links[other]![node]!;
+    });
   }
 
   #others(node: number): readonly number[] {

@@ -4,7 +4,7 @@
 import { parseArgs } from 'node:util';
 import { integerOption, readCommandLine } from '../rig/command-line.ts';
 import { DATABASE_KINDS, type DatabaseKind } from './databases.ts';
-import { FAULT_NAMES } from './nemesis.ts';
+import { FAULT_GROUPS, FAULT_NAMES } from './nemesis.ts';
 
 export interface Options {
   /** Things clients do from beginning to end while nothing is wrong. */
@@ -15,6 +15,10 @@ export interface Options {
   readonly faults: readonly string[];
   /** Inject each fault once, however long that takes, instead of at random for `seconds`. */
   readonly isEachOnce: boolean;
+  /** Flows that start this long into a lasting fault must succeed. */
+  readonly graceSecs: number;
+  readonly intervalSecs: number;
+  readonly roundTripMs: number;
   readonly seed: number;
   readonly databases: readonly DatabaseKind[];
   /** The package of an earlier release, which the nodes are upgraded from. */
@@ -27,8 +31,12 @@ const USAGE = `Usage: npm run cluster -- [OPTIONS]
   --clients 10     so many at once
   --seconds 120    how long faults follow one another; 0: none
   --faults kill,restart
-                   only these faults (default: all)
+                   only these faults (default: all). "lasting" means the hung disk
+                   and the three cuts, and "brief" all others
   --each           each fault once, instead of at random for --seconds
+  --grace 30       flows must succeed from this many seconds into a lasting fault
+  --interval 1     seconds between gossip rounds
+  --latency 0      milliseconds of a round trip between nodes
   --seed N         the same faults again
   --databases sqlite,postgres,mariadb
                    of the nodes, in turn
@@ -49,6 +57,9 @@ function optionsIn(args: readonly string[]): Options {
       seconds: { type: 'string', default: '120' },
       faults: { type: 'string', default: FAULT_NAMES.join(',') },
       each: { type: 'boolean', default: false },
+      grace: { type: 'string', default: '30' },
+      interval: { type: 'string', default: '1' },
+      latency: { type: 'string', default: '0' },
       seed: { type: 'string', default: String(Date.now() % 1_000_000) },
       databases: { type: 'string', default: DATABASE_KINDS.join(',') },
       from: { type: 'string' },
@@ -58,8 +69,13 @@ function optionsIn(args: readonly string[]): Options {
     flows: integerOption('flows', values.flows, 1, 100_000),
     clients: integerOption('clients', values.clients, 1, 64),
     seconds: integerOption('seconds', values.seconds, 0, 86_400),
-    faults: listOf('faults', values.faults, FAULT_NAMES),
+    faults: listOf('faults', values.faults, [...FAULT_NAMES, ...FAULT_GROUPS.keys()]).flatMap(
+      (name) => FAULT_GROUPS.get(name) ?? name,
+    ),
     isEachOnce: values.each,
+    graceSecs: integerOption('grace', values.grace, 0, 600),
+    intervalSecs: integerOption('interval', values.interval, 1, 30),
+    roundTripMs: integerOption('latency', values.latency, 0, 1_000),
     seed: integerOption('seed', values.seed, 0, 0xffff_ffff),
     databases: listOf('databases', values.databases, DATABASE_KINDS),
     from: values.from,

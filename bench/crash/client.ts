@@ -5,6 +5,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SilentServer } from '../rig/connection.ts';
 import type { Prng } from '../rig/prng.ts';
 import { type Answer, Session } from '../rig/session.ts';
 import { SigningKey } from '../rig/signing-key.ts';
@@ -17,6 +18,19 @@ export interface Surroundings {
   readonly ledger: Ledger;
   /** What the web server of all names answers: key authorization by token. */
   readonly keyAuthorizations: Map<string, string>;
+  readonly observer?: FlowObserver;
+}
+
+export interface FlowObserver {
+  /** Resolves when the flow may start, with the function to call at its end. */
+  beginFlow(): Promise<(outcome: FlowOutcome) => void>;
+}
+
+export interface FlowOutcome {
+  /** Why the client gave up. */
+  readonly error: string | undefined;
+  /** The first 503 or broken connection that the client retried. */
+  readonly outage: string | undefined;
 }
 
 interface Made {
@@ -61,15 +75,21 @@ export class CrashClient {
   /** Goes on until the gate ends it. */
   async run(): Promise<void> {
     for (;;) {
+      const endFlow = await this.#world.observer?.beginFlow();
+      // Requests are forwarded to the issuer of their nonce, so a chain of nonces sticks to one node.
+      this.#session.forgetNonce();
       try {
         await this.#doSomething();
         this.#flows++;
+        endFlow?.({ error: undefined, outage: this.#session.takeOutage() });
       } catch (error) {
         if (error instanceof Ended) return;
-        this.#world.ledger.fail(`client ${this.#name}: ${(error as Error).message}`);
+        const { message } = error as Error;
+        endFlow?.({ error: message, outage: this.#session.takeOutage() });
+        this.#world.ledger.fail(`client ${this.#name}: ${message}`);
         // Whatever this account was in the middle of, the next one starts afresh.
         this.#account = undefined;
-        if (!(error instanceof Broken)) throw error;
+        if (!(error instanceof Broken || error instanceof SilentServer)) throw error;
       }
     }
   }

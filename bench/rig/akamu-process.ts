@@ -50,6 +50,8 @@ export interface AkamuOptions {
   readonly ocspUrl?: string;
   /** The entry point of another build, to be used until `upgrade`. */
   readonly program?: string;
+  /** A cluster node keeps serving for a while after SIGTERM, as in production. Default: no. */
+  readonly hasShutdownDelay?: boolean;
   /** Sections that the configuration ends with, as TOML. */
   readonly more?: string;
   /** A line of `[server]`. */
@@ -86,7 +88,8 @@ export class AkamuProcess {
   readonly configFile: string;
   /** Whether it is part of a cluster. */
   readonly hasPeers: boolean;
-  #program: string;
+  readonly #addresses: Addresses;
+  #options: AkamuOptions;
   #child: ChildProcess | undefined;
 
   private constructor(options: AkamuOptions, port: number, adminPort: number) {
@@ -101,15 +104,13 @@ export class AkamuProcess {
     this.logFile = join(directory, 'akamu.log');
     this.configFile = join(directory, 'akamu.toml');
     this.hasPeers = options.gossip !== undefined;
-    this.#program = options.program ?? ENTRY_POINT;
+    this.#options = options;
     mkdirSync(directory, { recursive: true });
     if (options.caFrom !== undefined)
       cpSync(options.caFrom, join(directory, 'ca'), { recursive: true });
     const listen = behindProxy?.listen ?? `127.0.0.1:${port}`;
-    writeFileSync(
-      this.configFile,
-      configuration(options, { listen, adminPort, baseUrl: this.baseUrl }),
-    );
+    this.#addresses = { listen, adminPort, baseUrl: this.baseUrl };
+    writeFileSync(this.configFile, configuration(options, this.#addresses));
   }
 
   /** Chooses addresses and writes the configuration; starts nothing. */
@@ -167,7 +168,8 @@ export class AkamuProcess {
   launch(nodeArguments: readonly string[] = []): void {
     if (this.isRunning) throw new Error('the server runs already');
     const log = openSync(this.logFile, 'a');
-    const args = [...nodeArguments, this.#program, 'serve', '--config', this.configFile];
+    const { program = ENTRY_POINT } = this.#options;
+    const args = [...nodeArguments, program, 'serve', '--config', this.configFile];
     const child = spawn(process.execPath, args, { stdio: ['ignore', log, log] });
     closeSync(log);
     const forget = atExit(() => child.kill('SIGKILL'));
@@ -175,9 +177,11 @@ export class AkamuProcess {
     this.#child = child;
   }
 
-  /** From the next launch on the server is this build. */
+  /** From the next launch on the server is this build, with the test settings that only it knows. */
   upgrade(): void {
-    this.#program = ENTRY_POINT;
+    const { program: _, ...options } = this.#options;
+    this.#options = options;
+    writeFileSync(this.configFile, configuration(options, this.#addresses));
   }
 
   /** SIGSTOP: the process stands still and keeps its connections. */
@@ -222,8 +226,14 @@ interface Addresses {
 
 function configuration(options: AkamuOptions, { listen, adminPort, baseUrl }: Addresses): string {
   const { directory, eabKeys, validationRetrySecs, plainHost = '127.0.0.1' } = options;
+  // Earlier releases reject settings that they do not know.
+  const isThisBuild = options.program === undefined;
   const text = (value: string): string => JSON.stringify(value);
   const file = (...names: readonly string[]): string => text(join(directory, ...names));
+  const debug = [
+    ...(options.recordDir === undefined ? [] : [`record_dir = ${text(options.recordDir)}`]),
+    ...(isThisBuild && options.gossip !== undefined ? ['unlimited_starts = true'] : []),
+  ];
   const lines = [
     `listen_addr = ${text(listen)}`,
     `base_url = ${text(baseUrl)}`,
@@ -251,12 +261,10 @@ function configuration(options: AkamuOptions, { listen, adminPort, baseUrl }: Ad
     ...(validationRetrySecs === undefined
       ? []
       : [`validation_retry_secs = ${validationRetrySecs}`]),
-    ...(options.program === undefined ? ['shutdown_delay_secs = 0'] : []),
+    ...(isThisBuild && !options.hasShutdownDelay ? ['shutdown_delay_secs = 0'] : []),
     ...(options.serverMore === undefined ? [] : [options.serverMore]),
     `external_account_required = ${eabKeys !== undefined}`,
-    ...(options.recordDir === undefined
-      ? []
-      : ['[debug]', `record_dir = ${text(options.recordDir)}`]),
+    ...(debug.length === 0 ? [] : ['[debug]', ...debug]),
     ...gossipLines(options.gossip),
     '[server.eab_keys]',
     ...Object.entries(eabKeys ?? {}).map(([kid, key]) => `${text(kid)} = ${text(key)}`),

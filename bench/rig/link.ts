@@ -8,16 +8,18 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 export class Link {
   readonly #server: Server;
   readonly #pairs = new Set<readonly [Socket, Socket]>();
+  readonly #delayMs: number;
   #isCut = false;
   #bytes = 0;
 
-  private constructor(targetPort: number) {
+  private constructor(targetPort: number, delayMs: number) {
+    this.#delayMs = delayMs;
     this.#server = createServer((near) => this.#join(near, targetPort));
   }
 
-  /** Listens on `port` of 127.0.0.1 and carries on to `targetPort`. */
-  static async open(port: number, targetPort: number): Promise<Link> {
-    const link = new Link(targetPort);
+  /** Listens on `port` of 127.0.0.1 and carries on to `targetPort`, with this round-trip time. */
+  static async open(port: number, targetPort: number, roundTripMs: number = 0): Promise<Link> {
+    const link = new Link(targetPort, roundTripMs / 2);
     await new Promise<void>((resolve, reject) => {
       link.#server.once('error', reject);
       link.#server.listen(port, '127.0.0.1', resolve);
@@ -66,7 +68,7 @@ export class Link {
     for (const socket of pair) {
       socket.setNoDelay(true);
       socket.on('error', end);
-      socket.on('close', end);
+      socket.on('close', () => this.#afterDelay(end));
     }
   }
 
@@ -74,13 +76,20 @@ export class Link {
     from.on('data', (chunk: Buffer) => {
       if (this.#isCut) return;
       this.#bytes += chunk.length;
-      if (!to.write(chunk)) {
+      this.#afterDelay(() => {
+        if (to.write(chunk) || from.isPaused()) return;
         from.pause();
         to.once('drain', () => from.resume());
-      }
+      });
     });
     from.on('end', () => {
-      if (!this.#isCut) to.end();
+      if (!this.#isCut) this.#afterDelay(() => to.end());
     });
+  }
+
+  /** Timers of the same duration fire in the order in which they were set. */
+  #afterDelay(action: () => void): void {
+    if (this.#delayMs === 0) action();
+    else setTimeout(action, this.#delayMs);
   }
 }

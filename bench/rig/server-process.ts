@@ -89,9 +89,9 @@ export class ServerProcess {
 }
 
 /** The body of a GET answered with 200, otherwise undefined. */
-export async function getText(url: string): Promise<string | undefined> {
+export async function getText(url: string, timeoutMs?: number): Promise<string | undefined> {
   const origin = originOf(url);
-  const connection = new Connection(origin);
+  const connection = new Connection(origin, timeoutMs);
   try {
     const reply = await connection.get(url.slice(origin.text.length));
     return reply.status === 200 ? reply.body : undefined;

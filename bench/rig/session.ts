@@ -68,6 +68,7 @@ export class Session {
   readonly #traffic: Traffic;
   #directory: Directory | undefined;
   #nonce: string | undefined;
+  #outage: string | undefined;
 
   /** `connectTo`: where requests go, when that is not where the URLs point. */
   constructor(directoryUrl: string, traffic: Traffic = UNHINDERED, connectTo?: string) {
@@ -129,6 +130,18 @@ export class Session {
     return reply;
   }
 
+  /** The next request fetches a new nonce, as that of a client that has just started does. */
+  forgetNonce(): void {
+    this.#nonce = undefined;
+  }
+
+  /** The first 503 or broken connection that was retried since the last call. */
+  takeOutage(): string | undefined {
+    const outage = this.#outage;
+    this.#outage = undefined;
+    return outage;
+  }
+
   close(): void {
     this.#connection.close();
   }
@@ -144,10 +157,11 @@ export class Session {
 
   /** Between two tries. Rejects after the last. */
   async #pause(url: string, tries: number, reply: Reply | undefined): Promise<void> {
+    const last = reply ? `HTTP ${reply.status} ${reply.body.slice(0, 300)}` : 'a broken connection';
     if (tries >= MAX_TRIES) {
-      const last = reply === undefined ? 'a broken connection' : `HTTP ${reply.status}`;
       throw new Error(`${url}: ${tries} tries, the last one ended with ${last}`);
     }
+    this.#outage ??= `${url}: ${last}`;
     await sleep(RETRY_MS);
   }
 

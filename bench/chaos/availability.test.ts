@@ -1,0 +1,54 @@
+// Which flows the cluster test judges, and what it counts as a failure.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { FlowOutcome } from '../crash/client.ts';
+import { Availability, type Retries } from './availability.ts';
+
+const LIMITS = { minFlows: 2, timeoutMs: 0, windowPauseMs: 0, gracePauseMs: 0 };
+const SUCCESS: FlowOutcome = { error: undefined, outage: undefined };
+const FAILURE: FlowOutcome = { error: 'HTTP 404', outage: undefined };
+const RETRIED: FlowOutcome = { error: undefined, outage: 'HTTP 503' };
+
+/** Runs one flow for each outcome in a window. `undefined` is a flow that never ends. */
+async function judge(retries: Retries, outcomes: readonly (FlowOutcome | undefined)[]) {
+  const violations: string[] = [];
+  const availability = new Availability(violations, LIMITS);
+  const endEarlierFlow = await availability.beginFlow();
+  const summary = await availability.require(retries, async () => {
+    endEarlierFlow(FAILURE);
+    for (const outcome of outcomes) {
+      const end = await availability.beginFlow();
+      if (outcome !== undefined) end(outcome);
+    }
+  });
+  return { summary, violations };
+}
+
+test('a flow that fails is a violation, even if retries are allowed', async () => {
+  assert.equal(await judge('allowed', [SUCCESS, FAILURE]), {
+    summary: '1 of 2 flows succeeded',
+    violations: ['a flow that had to succeed failed: HTTP 404'],
+  });
+});
+
+test('a retry after a 503 is a violation unless retries are allowed', async () => {
+  const { violations } = await judge('none', [SUCCESS, RETRIED]);
+  assert.equal(violations, ['a flow that had to succeed failed: HTTP 503']);
+  assert.equal((await judge('allowed', [SUCCESS, RETRIED])).violations, []);
+});
+
+test('too few flows are a violation, and so is a flow that never ends', async () => {
+  assert.equal((await judge('none', [SUCCESS])).violations, ['only 1 of 2 flows started']);
+  const { violations } = await judge('none', [SUCCESS, undefined]);
+  assert.equal(violations, ['1 flows that had to succeed never ended']);
+});
+
+test('a flow that started before the window is not judged', async () => {
+  assert.equal(await judge('none', [SUCCESS, SUCCESS]), {
+    summary: '2 of 2 flows succeeded',
+    violations: [],
+  });
+});
+
+test.run();

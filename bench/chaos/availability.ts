@@ -1,0 +1,81 @@
+// Judges whether clients are served during a fault: every flow that starts in a window must succeed.
+// Invariant: a window in which too few flows ran is a violation, so it never passes untested.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { FlowObserver, FlowOutcome } from '../crash/client.ts';
+
+/** `none`: a 503 or a broken connection fails the flow, as it does for most real clients. */
+export type Retries = 'none' | 'allowed';
+
+export interface Limits {
+  /** A window stays open until this many flows have started in it. */
+  readonly minFlows: number;
+  /** How long to wait for these flows. It only catches a hang. */
+  readonly timeoutMs: number;
+  /** The pause before each flow, in a window and in a grace period. It keeps long faults cheap. */
+  readonly windowPauseMs: number;
+  readonly gracePauseMs: number;
+}
+
+interface Window {
+  started: number;
+  readonly outcomes: FlowOutcome[];
+}
+
+const LIMITS: Limits = { minFlows: 40, timeoutMs: 60_000, windowPauseMs: 200, gracePauseMs: 1_000 };
+const POLL_MS = 20;
+
+export class Availability implements FlowObserver {
+  readonly #violations: string[];
+  readonly #limits: Limits;
+  #window: Window | undefined;
+  #pauseMs = 0;
+
+  constructor(violations: string[], limits: Limits = LIMITS) {
+    this.#violations = violations;
+    this.#limits = limits;
+  }
+
+  async beginFlow(): Promise<(outcome: FlowOutcome) => void> {
+    if (this.#pauseMs > 0) await sleep(this.#pauseMs);
+    const window = this.#window;
+    if (window !== undefined) window.started++;
+    return (outcome) => window?.outcomes.push(outcome);
+  }
+
+  /** Waits while the cluster adapts to a fault. Flows that start meanwhile are not judged here. */
+  async gracePeriod(ms: number): Promise<void> {
+    this.#pauseMs = this.#limits.gracePauseMs;
+    await sleep(ms);
+    this.#pauseMs = 0;
+  }
+
+  /** Judges the flows that start while `action` runs, waits for their end, and returns a summary. */
+  async require(retries: Retries, action: () => Promise<unknown>): Promise<string> {
+    const { minFlows, windowPauseMs } = this.#limits;
+    const window: Window = { started: 0, outcomes: [] };
+    [this.#window, this.#pauseMs] = [window, windowPauseMs];
+    try {
+      await action();
+      await this.#until(() => window.started >= minFlows);
+    } finally {
+      [this.#window, this.#pauseMs] = [undefined, 0];
+    }
+    const { started, outcomes } = window;
+    await this.#until(() => outcomes.length === started);
+    const failures = outcomes.flatMap(({ error, outage }) => {
+      return error ?? (retries === 'none' ? outage : undefined) ?? [];
+    });
+    this.#violations.push(...failures.map((why) => `a flow that had to succeed failed: ${why}`));
+    if (started < minFlows) this.#violations.push(`only ${started} of ${minFlows} flows started`);
+    if (outcomes.length < started) {
+      this.#violations.push(`${started - outcomes.length} flows that had to succeed never ended`);
+    }
+    return `${outcomes.length - failures.length} of ${started} flows succeeded`;
+  }
+
+  async #until(isDone: () => boolean): Promise<void> {
+    const endMs = performance.now() + this.#limits.timeoutMs;
+    while (!isDone() && performance.now() < endMs) await sleep(POLL_MS);
+  }
+}

@@ -1,0 +1,25 @@
+// A disk that hangs, without a compiler or root. A node preloads this module; while a marker file
+// exists, each SQLite commit blocks its thread in a system call, as a hung fsync does. Reads work
+// until they queue up behind a commit, and `worker.terminate()` cannot interrupt the wait.
+
+import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { SqliteDatabase } from '../../io/store/sql/sqlite-database.ts';
+
+/** Arguments of Node.js that make commits hang while `marker` exists. Workers inherit them. */
+export function hungDiskArguments(marker: string): readonly string[] {
+  return ['--import', `${import.meta.url}?${new URLSearchParams({ marker })}`];
+}
+
+function hangCommits(marker: string): void {
+  const { commit } = SqliteDatabase.prototype;
+  SqliteDatabase.prototype.commit = function (batch) {
+    if (existsSync(marker)) {
+      execFileSync('sh', ['-c', 'while [ -e "$0" ]; do sleep 0.1; done', marker]);
+    }
+    commit.call(this, batch);
+  };
+}
+
+const marker = new URL(import.meta.url).searchParams.get('marker');
+if (marker !== null) hangCommits(marker);
