@@ -2,13 +2,14 @@
 # Sourced; expects $root, $work and $clone.
 
 stage_limit_secs=${CI_STAGE_SECS:-2400}
-passed=0 failed=0 skipped=0 unavailable=0
+lane_slots=2
+passed=0 failed=0 skipped=0 unavailable=0 total_cpu_secs=0
 succeeded=' ' times='' broken=()
 # The stages that run, by process: their names, their lanes, and when they began.
 declare -A names=() lanes=() began=()
 reader=
 
-# Runs the stages of a table, each as soon as its lane is free and what it needs is over.
+# Runs the stages of a table, each as soon as its lane has room and what it needs is over.
 perform_all() {
   local waiting=()
   mapfile -t waiting <<<"$1"
@@ -22,13 +23,14 @@ perform_all() {
 # Starts what may run now, or skips it, and keeps the others in `waiting`.
 start_those_due() {
   local stage name needs how node command lane later=()
-  # Lanes in which something runs or has to be first, and the stages that are not over.
-  local taken=" ${lanes[*]} " open=" ${names[*]} "
+  # Stages that run or have to start first: the slots that they take in each lane, and their names.
+  local -A taken=([front]=0 [spare]=0 [alone]=0)
+  local open=" ${names[*]} "
+  for lane in "${lanes[@]}"; do take_slots "$lane"; done
   for stage in "${waiting[@]}"; do
     read -r name needs how node command <<<"$stage"
     lane=${how%+v8}
-    if [[ $taken == *" alone "* || $taken == *" $lane "* || $lane == alone && $open == *[^\ ]* ]] ||
-      is_any_in "$needs" "$open"; then
+    if ! has_room "$lane" || is_any_in "$needs" "$open"; then
       later+=("$stage")
     elif is_all_in "$needs" "$succeeded"; then
       start "$name" "$how" "$node" "$command"
@@ -37,9 +39,26 @@ start_those_due() {
       note "$name" "skipped: $needs did not succeed"
       continue
     fi
-    taken+="$lane " open+="$name "
+    take_slots "$lane"
+    open+="$name "
   done
   waiting=("${later[@]}")
+}
+
+take_slots() {
+  case $1 in
+    solo) ((taken[front] += lane_slots)) ;;
+    *) ((taken[$1] += 1)) ;;
+  esac
+}
+
+has_room() {
+  ((taken[alone] == 0)) || return
+  case $1 in
+    alone) ((taken[front] + taken[spare] == 0)) ;;
+    solo) ((taken[front] == 0)) ;;
+    *) ((taken[$1] < lane_slots)) ;;
+  esac
 }
 
 # Names with commas, and a list with spaces around each.
@@ -80,12 +99,14 @@ start() {
 
 # Waits for the stage that ends first.
 finish_next() {
-  local process code name took
+  local process code name cpu took
   wait -n -p process "${!names[@]}"
   code=$?
   kill -KILL -- "-$process" 2>/dev/null
   name=${names[$process]}
-  took="$((SECONDS - began[$process])) s ($(cpu_secs "$name") s of CPU)"
+  cpu=$(cpu_secs "$name")
+  total_cpu_secs=$((total_cpu_secs + cpu))
+  took="$((SECONDS - began[$process])) s ($cpu s of CPU)"
   unset "names[$process]" "lanes[$process]" "began[$process]"
   ((code == 124)) && echo "-- stopped after $stage_limit_secs s" >>"$work/$name.log"
   if [[ -n $reader ]]; then
@@ -152,7 +173,7 @@ conclude() {
       tail -n 30 "$work/$name.log"
   done
   printf '\n%s' "$times"
-  printf 'total time: %d:%02d\n' $((SECONDS / 60)) $((SECONDS % 60))
+  printf 'total time: %d:%02d (%d s of CPU)\n' $((SECONDS / 60)) $((SECONDS % 60)) "$total_cpu_secs"
   echo "$passed passed, $failed failed, $skipped skipped"
   ((failed == 0 && skipped == unavailable))
 }
