@@ -6,7 +6,7 @@ import { setFlagsFromString } from 'node:v8';
 import type { Config, LoadResult } from '../io/config/index.ts';
 import type { Log } from '../io/log.ts';
 import { thisMachine } from './host/machine.ts';
-import { type Signals, sleepUntilSignal } from './host/signals.ts';
+import { type Signals, sleepUntilSignal, terminate } from './host/signals.ts';
 import { requireFree } from './http/listeners.ts';
 import { watchShortage } from './http/shortage.ts';
 import { awaitStore, logSqliteDriver } from './node/store.ts';
@@ -21,6 +21,9 @@ import { greeting } from './welcome/greeting.ts';
  * lets it reach four times the live heap: 130 MiB for about 30 MiB of cached records.
  */
 const HEAP_GROWTH = '--heap-growing-percent=50';
+
+/** Longer than all the timeouts of a shutdown together, so only I/O that hangs can exceed it. */
+const SHUTDOWN_MS = 35_000;
 
 /** Runs until SIGTERM or SIGINT. Rejects if the server cannot start. */
 export async function serve(
@@ -95,9 +98,20 @@ async function listenUntilStopped(
     authority: () => node.issuer(),
     print: process.stderr.isTTY ? (text) => void process.stderr.write(text) : undefined,
   });
-  report({ kind: 'node-stopping', signal: await stopped });
+  const signal = await stopped;
+  report({ kind: 'node-stopping', signal });
   serviceManager.stopping();
   await serveUntilRebalanced(node, listeners);
+  limitShutdown(node, signal);
+}
+
+/** Gives up on a shutdown that hangs. As in a crash, nothing that was acknowledged is lost. */
+function limitShutdown({ engine, log }: ServerNode, signal: string): void {
+  const giveUp = (): void => {
+    log.warn('node', 'cannot shut down cleanly because storage is not responding; exiting');
+    terminate(signal);
+  };
+  setTimeout(giveUp, engine.isStalled ? 0 : SHUTDOWN_MS).unref();
 }
 
 /** Gives the load balancer time to notice the stop. A node that is not ready has no use for it. */

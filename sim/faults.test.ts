@@ -91,7 +91,15 @@ test('a paused node takes no input, and what came meanwhile is not lost', () => 
 
 test('a failing disk stops the node, which starts again from what is durable', () => {
   const seen = see([
-    { kind: 'disk', atUs: 10 * SECOND, node: 0, fails: true, slowdown: 1, forUs: 100 * SECOND },
+    {
+      kind: 'disk',
+      atUs: 10 * SECOND,
+      node: 0,
+      fails: true,
+      hangs: false,
+      slowdown: 1,
+      forUs: 100 * SECOND,
+    },
   ]);
   assert.equal(kinds(seen, 0), ['start', 'stop', 'start']);
 });

@@ -59,6 +59,7 @@ export class Faults {
       machine.diskFails = false;
       machine.armCrash(undefined);
       machine.onDeath = undefined;
+      machine.releaseDisk();
       machine.clock.heal(this.#world.nowUs);
       if (machine.isPaused) machine.resume();
       else machine.clockTurned();
@@ -134,6 +135,11 @@ export class Faults {
         machine.clockTurned();
         return;
       case 'disk':
+        if (decision.hangs) {
+          machine.hangDisk();
+          this.#endLater(decision, () => machine.releaseDisk());
+          return;
+        }
         machine.slowdown = decision.slowdown;
         machine.diskFails = decision.fails;
         this.#endLater(decision, () => {

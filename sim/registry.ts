@@ -75,6 +75,7 @@ export const REQUIRED_MARKS: readonly MarkName[] = [
   'a message was refused: clocks differ',
   'a crash lost changes',
   'a commit failed',
+  'stalled storage recovered',
   'a backup was put back',
   'a node came back empty',
   'a disk lost a record',

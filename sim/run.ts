@@ -185,7 +185,7 @@ function* unsettled(
   recorder: Recorder,
 ): Generator<{ readonly who: string; readonly reason: string }, void> {
   for (const machine of world.cluster) {
-    if (machine.isUp && machine.node?.ready === true) continue;
+    if (machine.isReady) continue;
     yield { who: 'nodes', reason: `n${machine.index} is not ready` };
   }
   for (const actor of world.actors) {

@@ -179,6 +179,8 @@ function start(store: Store, replica: ReplicaState, fail: (error: unknown) => vo
     log: () => {},
     audited: () => {},
     watch: { input: () => {}, effect: () => {}, commit: () => {} },
+    stalled: () => {},
+    recovered: () => {},
     fail,
   });
 }

@@ -1,5 +1,6 @@
 // Hosts one Akamu node on the executor: says which effects wait for the disk, sends each effect to
 // its port, turns results into inputs, and tracks the requests of clients and peers.
+// While storage is stalled, the node is paused and every request ends without a response.
 // Invariants: every request ends exactly once, and no vote leaves the node unless the vote file
 // has it.
 
@@ -12,15 +13,17 @@ import { isJsonObject, type Json } from '../lib/json.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { Command, Input, ResultOf } from '../modules.ts';
 import type { Failed } from '../runtime/commit-log.ts';
+import type { Loaded } from '../runtime/contract.ts';
 import { type Ended, Exchanges } from '../runtime/exchanges.ts';
 import { Executor, type StateMachine } from '../runtime/executor.ts';
 import type { Result } from '../runtime/result.ts';
+import { type StorageOperation, StorageWatchdog } from '../runtime/storage-watchdog.ts';
 import { inputOf, type PeerRequest } from './peer-calls.ts';
 import type { HostPorts, Unavailable } from './ports.ts';
 import { ReversePoller } from './reverse-poller.ts';
 import { ReverseSync, type SyncCall } from './reverse-sync.ts';
 
-/** Receives undefined if the node stopped before it could respond. */
+/** Receives undefined if the node stopped or stalled before it could respond. */
 export type Answered<T = WebResponse> = (answer: T | undefined) => void;
 
 /** A core that has not replied by then never will: it rejected the request or its database hangs. */
@@ -45,6 +48,7 @@ export function waitsForDisk(effect: Effect): boolean {
 export class Host {
   readonly executor: Executor<Input, Effect>;
   readonly #ports: HostPorts;
+  readonly #watchdog: StorageWatchdog;
   readonly #requests = new InFlight<Answered<WebResponse | Result>>();
   readonly #exchanges: Exchanges<{ readonly answer: Json }>;
   /** The open exchanges whose replies carry votes. */
@@ -58,11 +62,21 @@ export class Host {
     this.#exchanges = new Exchanges(ports.startTimer, LIMITS.peerRequests);
     this.#reverse = new ReverseSync(ports);
     this.#poller = new ReversePoller(ports, (request, ended) => this.#exchange(request, ended));
+    const watchdog = new StorageWatchdog({
+      probeStorage: (done) => ports.probeStorage(done),
+      stalled: (operation) => this.#stall(operation),
+      recovered: () => this.#recover(),
+    });
+    this.#watchdog = watchdog;
     const table = { waits: waitsForDisk, perform: (effect: Effect) => this.#perform(effect) };
     this.executor = new Executor(node, table, {
       ...ports,
+      commit: (changes, committed, failed) => {
+        ports.commit(changes, watchdog.watch('commit', committed), failed);
+      },
       writeSidecar: (text, written, failed) => {
-        ports.writeSidecar(text, written, (error) => this.#withholdVotes(error, written, failed));
+        const done = watchdog.watch('sidecar', written);
+        ports.writeSidecar(text, done, (error) => this.#withholdVotes(error, done, failed));
       },
       fail: (error) => {
         this.stop();
@@ -71,16 +85,27 @@ export class Host {
     });
   }
 
+  /** True while storage misses its deadline. The node is not ready then. */
+  get isStalled(): boolean {
+    return this.#watchdog.isStalled;
+  }
+
+  /** Must be called every `storageCheckMs`. */
+  checkStorage(): void {
+    if (!this.executor.isStopped) this.#watchdog.check();
+  }
+
+  /** A stalled node drops client requests. It keeps commands, which may finish work that has begun. */
   submit(input: Input): void {
-    this.executor.submit(input);
+    if (input.kind !== 'request' || !this.isStalled) this.executor.submit(input);
   }
 
   /** Registers a request and returns its number. The caller then submits the input. */
   open<T extends WebResponse | Result = WebResponse>(answered: Answered<T>): number {
     // The node answers a request with `respond`, and a command with its `result`.
-    if (!this.executor.isStopped) return this.#requests.add(answered as Answered<unknown>);
-    answered(undefined);
-    return 0;
+    const request = this.#requests.add(answered as Answered<unknown>);
+    if (this.executor.isStopped || this.isStalled) this.#requests.take(request)!(undefined);
+    return request;
   }
 
   /** The client has gone, so its `answered` is never called. */
@@ -122,6 +147,10 @@ export class Host {
   }
 
   #exchange(request: PeerRequest, ended: Ended<{ readonly answer: Json }>): void {
+    if (this.isStalled) {
+      ended('stalled');
+      return;
+    }
     let opened = 0;
     const begin = (exchange: number): void => {
       opened = exchange;
@@ -132,6 +161,22 @@ export class Host {
       this.#polls.delete(opened);
       ended(outcome);
     });
+  }
+
+  /** The pause keeps the node from piling up changes, and from looking healthy to its peers. */
+  #stall(operation: StorageOperation): void {
+    this.executor.pause();
+    this.#ports.stalled(operation);
+    for (const request of this.#requests.tickets()) {
+      this.#requests.take(request)?.(undefined);
+      this.submit({ kind: 'abandon', request });
+    }
+  }
+
+  #recover(): void {
+    if (this.executor.isStopped) return;
+    this.#ports.recovered();
+    this.executor.resume();
   }
 
   #perform(effect: Effect): void {
@@ -151,7 +196,7 @@ export class Host {
         this.#exchanges.end(effect.exchange, { answer: effect.page });
         break;
       case 'load':
-        ports.read(effect, (loaded) => this.submit({ kind: 'loaded', load: effect.load, loaded }));
+        this.#load(effect);
         break;
       case 'send-sync':
         this.#sync(effect);
@@ -205,6 +250,11 @@ export class Host {
       this.submit(isReversed && input.kind === 'sync-response' ? { ...input, isReversed } : input);
       if ('answer' in outcome && !isReversed) this.#poller.accept(call, outcome.answer);
     });
+  }
+
+  #load(load: EffectOf<'load'>): void {
+    const done = (loaded: Loaded): void => this.submit({ kind: 'loaded', load: load.load, loaded });
+    this.#ports.read(load, this.#watchdog.watch('read', done));
   }
 
   #validate({ authorization, request }: EffectOf<'validate'>): void {

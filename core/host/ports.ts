@@ -9,6 +9,7 @@ import type { Input } from '../modules.ts';
 import type { Loaded } from '../runtime/contract.ts';
 import type { StartTimer } from '../runtime/exchanges.ts';
 import type { ExecutorPorts } from '../runtime/executor.ts';
+import type { WatchdogPorts } from '../runtime/storage-watchdog.ts';
 import type { CallOutcome, PeerCall } from './peer-calls.ts';
 
 export type CrlOrder = Omit<EffectOf<'build-crl'>, 'kind'>;
@@ -17,7 +18,7 @@ export type BuiltList = Pick<Extract<Input, { kind: 'crl-built' }>, 'der' | 'unn
 /** The CA's key cannot be used right now. */
 export type Unavailable = 'unavailable';
 
-export interface HostPorts extends ExecutorPorts<Effect> {
+export interface HostPorts extends ExecutorPorts<Effect>, WatchdogPorts {
   readonly startTimer: StartTimer;
   /** Submits a `tick` at this monotonic time. Replaces the previous alarm. */
   wake(monoMs: number): void;

@@ -30,7 +30,11 @@ export class InFlight<T> {
 
   /** Removes all members and returns them, oldest first. */
   takeAll(): readonly T[] {
-    return [...this.#boxes.keys()].map((ticket) => this.take(ticket) as T);
+    return this.tickets().map((ticket) => this.take(ticket) as T);
+  }
+
+  tickets(): readonly number[] {
+    return [...this.#boxes.keys()];
   }
 
   /** The members, in the order they came. */

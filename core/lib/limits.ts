@@ -32,6 +32,12 @@ export const LIMITS = {
   jobPauseMs: 100,
   /** How often waiting tasks are checked for a timeout. */
   waitCheckMs: 200,
+  /** A node is not ready while a commit or a read takes longer than this. */
+  storageDeadlineMs: 10_000,
+  /** How often storage is checked, so that even an idle node notices losing it. */
+  storageCheckMs: 2_000,
+  /** After this long without a commit, storage is probed with a write. */
+  storageProbeMs: 16_000,
 
   /** Other nodes in one cluster. */
   members: 128,

@@ -6,6 +6,7 @@
 export const EXCHANGE_FAULTS = {
   busy: 'too many syncs in progress',
   timeout: 'the node timed out',
+  stalled: "this node's storage is not responding",
   stopped: 'this node is stopping',
 } as const;
 

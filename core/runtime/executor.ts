@@ -64,6 +64,7 @@ export class Executor<I, E extends { readonly kind: string }> {
   /** By request. `awaits` counts what is still missing of the two: the disk and the release. */
   readonly #held = new Map<number, { readonly answer: E; awaits: number }>();
   #isStepping = false;
+  #isPaused = false;
   #isStopped = false;
   #isHalted = false;
 
@@ -90,14 +91,17 @@ export class Executor<I, E extends { readonly kind: string }> {
   submit(input: I): void {
     if (this.#isStopped) return;
     this.#inputs.push(input);
-    if (this.#isStepping) return;
-    this.#isStepping = true;
-    try {
-      while (this.#inputs.length > 0 && !this.#isStopped) this.#step(this.#inputs.shift()!);
-    } catch (error) {
-      this.fail(error);
-    }
-    this.#isStepping = false;
+    this.#run();
+  }
+
+  /** Queues inputs until `resume`. Pending commits still complete and release their effects. */
+  pause(): void {
+    this.#isPaused = true;
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    this.#run();
   }
 
   /** Runs `action` once every persist so far is durable. It never runs if a commit fails. */
@@ -123,6 +127,17 @@ export class Executor<I, E extends { readonly kind: string }> {
     this.stop();
     this.#ports.fail(error);
   };
+
+  #run(): void {
+    if (this.#isStepping || this.#isPaused) return;
+    this.#isStepping = true;
+    try {
+      while (this.#inputs.length > 0 && !this.#isStopped) this.#step(this.#inputs.shift()!);
+    } catch (error) {
+      this.fail(error);
+    }
+    this.#isStepping = false;
+  }
 
   #step(input: I): void {
     const effects = this.#machine.step(this.#ports.now(), input);

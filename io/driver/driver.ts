@@ -66,6 +66,8 @@ export interface Ports {
   /** Lines of the audit log have become durable. */
   readonly audited: (effect: EffectOf<'audited'>) => void;
   readonly watch: Watch;
+  readonly stalled: HostPorts['stalled'];
+  readonly recovered: HostPorts['recovered'];
   /** Called once, when the node can no longer acknowledge anything. */
   readonly fail: (error: unknown) => void;
 }
@@ -86,6 +88,9 @@ export class ExchangeFault extends Error {
   }
 }
 
+/** The metadata entry that a probe rewrites. */
+const PROBE_KEY = 'probed-at';
+
 export class Driver {
   readonly #ports: Ports;
   readonly #host: Host;
@@ -103,6 +108,15 @@ export class Driver {
     this.#ports = ports;
     this.#host = new Host({ step }, this.#hostPorts(ports));
     this.submit({ kind: 'boot' });
+  }
+
+  /** Must be called every `storageCheckMs`. */
+  checkStorage(): void {
+    this.#host.checkStorage();
+  }
+
+  get isStalled(): boolean {
+    return this.#host.isStalled;
   }
 
   /**
@@ -171,6 +185,12 @@ export class Driver {
       read: ({ keys, selections, ranges }, done) => {
         pass(store.read({ keys, selections, ranges }), done);
       },
+      probeStorage: (done) => {
+        const meta = new Map([[PROBE_KEY, String(ports.now().wallMs)]]);
+        pass(store.commit({ records: [], forget: [], meta }), done);
+      },
+      stalled: ports.stalled,
+      recovered: ports.recovered,
       validate: (request, done) => pass(ports.validate(request), done),
       checkCaa: ({ caa }, done) => {
         if (caa.length === 0) done({ ok: true });

@@ -1,8 +1,9 @@
 // Monitors free space on the database's disk, for metrics and for an early warning. A full disk
 // stops a node, and all nodes of a cluster fill up at the same rate.
-// Invariant: it logs once when space runs low, and once when it recovers.
+// Invariant: it logs once when space runs low, and once when it recovers. A disk that hangs never
+// blocks the event loop, and occupies at most one thread.
 
-import { statfsSync, statSync } from 'node:fs';
+import { stat, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Log } from '../../io/log.ts';
 import type { Metrics } from '../../io/metrics.ts';
@@ -21,28 +22,32 @@ export interface Room {
 /** Checks now and every minute. Returns a function that stops it. */
 export function watchDisk(path: string, metrics: Metrics, log: Log): () => void {
   const judge = roomJudge(path, log);
-  const measure = (): void => {
-    metrics.set('akamu_store_file_bytes', sizeOf(path), { file: 'database' });
-    metrics.set('akamu_store_file_bytes', sizeOf(`${path}-wal`), { file: 'log' });
-    const room = roomOf(path);
+  const measure = async (): Promise<void> => {
+    metrics.set('akamu_store_file_bytes', await sizeOf(path), { file: 'database' });
+    metrics.set('akamu_store_file_bytes', await sizeOf(`${path}-wal`), { file: 'log' });
+    const room = await roomOf(path);
     metrics.set('akamu_store_free_bytes', room.freeBytes);
     judge(room);
   };
-  const look = (): void => {
+  let isMeasuring = false;
+  const look = async (): Promise<void> => {
+    if (isMeasuring) return;
+    isMeasuring = true;
     try {
-      measure();
+      await measure();
     } catch {
       // The folder or its disk is gone. The node detects that itself, logs it and waits.
     }
+    isMeasuring = false;
   };
   const timer = setInterval(look, EVERY_MS).unref();
-  look();
+  void look();
   return () => clearInterval(timer);
 }
 
-/** Throws when the folder is gone. */
-export function roomOf(path: string): Room {
-  const { bavail, blocks, bsize } = statfsSync(dirname(path));
+/** Rejects when the folder is gone. */
+export async function roomOf(path: string): Promise<Room> {
+  const { bavail, blocks, bsize } = await statfs(dirname(path));
   return { freeBytes: bavail * bsize, diskBytes: blocks * bsize };
 }
 
@@ -62,6 +67,6 @@ export function roomJudge(path: string, log: Log): (room: Room) => void {
   };
 }
 
-function sizeOf(file: string): number {
-  return statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+async function sizeOf(file: string): Promise<number> {
+  return (await stat(file).catch(() => undefined))?.size ?? 0;
 }

@@ -33,3 +33,9 @@ export function sleepUntilSignal(ms: number): Promise<void> {
     for (const signal of STOP_SIGNALS) process.on(signal, wake);
   });
 }
+
+/** Ends the process by `signal`. `process.exit` would wait for threads that are stuck in I/O. */
+export function terminate(signal: string): void {
+  process.removeAllListeners(signal);
+  process.kill(process.pid, signal);
+}

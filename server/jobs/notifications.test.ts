@@ -93,7 +93,7 @@ function node(
 ): (nowMs: number) => Promise<void> {
   let nowMs = Date.now();
   const tasks = noticeTasks({
-    ...{ config: () => config, authorities: new Map(), reader, room: () => room },
+    ...{ config: () => config, authorities: new Map(), reader, room: async () => room },
     channels: () => channelsOf(config.notices, () => tls),
     log: createLog({
       ...{ level: 'error', format: 'text', timestamps: false, now: Date.now, write: () => {} },

@@ -32,7 +32,7 @@ export interface NoticeOptions {
   readonly authorities: Authorities;
   readonly reader: Reader;
   /** Free space on the database's disk; undefined if the database is on another host. */
-  readonly room: () => Room | undefined;
+  readonly room: () => Promise<Room> | undefined;
   readonly log: Log;
   readonly nowMs?: () => number;
 }
@@ -99,7 +99,7 @@ class NotificationService {
   }
 
   async tellOfItself(node: OperatorSide): Promise<void> {
-    const room = this.#options.room();
+    const room = await this.#options.room();
     const { baseUrl, mtc } = this.#options.config();
     const { cluster, logFault } = node;
     const name = new URL(cluster?.descriptor.url ?? baseUrl).host;

@@ -2,25 +2,32 @@
 // line does not corrupt the next one. Never here: choosing lines, or retrying those that it cannot
 // accept (audit-feed.ts).
 
-import { closeSync, openSync, readSync, statSync } from 'node:fs';
-import { open } from 'node:fs/promises';
+import { closeSync, openSync } from 'node:fs';
+import { type FileHandle, open, stat } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Log } from '../../io/log.ts';
 import { accountOf, OperatorError } from '../../io/operator-error.ts';
 import type { AuditSink, PlacedLine } from './audit-feed.ts';
 
 const MODE = 0o640;
+const DEADLINE_MS = 5_000;
 
 export class AuditFile implements AuditSink {
   readonly name = 'file';
   readonly room: number = Number.POSITIVE_INFINITY;
   readonly #file: string;
   readonly #log: Log;
+  readonly #deadlineMs: number;
+  /** Lines that reached the file after `take` had rejected them, and will be offered again. */
+  readonly #writtenLate = new Set<string>();
+  #isWriting = false;
   #isBroken = false;
   /** A crash or a full disk may have left a part of a line. */
   #mayBeCut = true;
 
   /** Throws when the file cannot be written. */
-  constructor(file: string, log: Log) {
+  constructor(file: string, log: Log, deadlineMs: number = DEADLINE_MS) {
+    this.#deadlineMs = deadlineMs;
     this.#file = file;
     this.#log = log;
     try {
@@ -31,24 +38,21 @@ export class AuditFile implements AuditSink {
     }
   }
 
+  /** Gives up on a write that hangs, because operators' requests wait for it. */
   async take(lines: readonly PlacedLine[]): Promise<boolean> {
-    try {
-      const start = this.#mayBeCut && endsInLine(this.#file) ? '\n' : '';
-      await append(this.#file, start + lines.map(({ text }) => `${text}\n`).join(''));
-      this.#mayBeCut = false;
-      this.#isBroken = false;
-      return true;
-    } catch (error) {
-      if (!this.#isBroken) {
-        const fix =
-          'make it writable and the missed events are appended; until then, see akamu audit';
-        const fields = { reason: accountOf(error), fix };
-        this.#log.error('node', 'cannot write the audit log file', fields);
-      }
-      this.#isBroken = true;
-      this.#mayBeCut = true;
-      return false;
-    }
+    if (this.#isWriting) return false;
+    const texts = lines.map(({ text }) => text).filter((text) => !this.#writtenLate.delete(text));
+    const written = this.#write(texts);
+    const inTime = await Promise.race([
+      written,
+      sleep(this.#deadlineMs, undefined, { ref: false }),
+    ]);
+    if (inTime !== undefined) return inTime;
+    this.#report(`a write has not finished in ${this.#deadlineMs / 1000} s`);
+    void written.then((isWritten) => {
+      if (isWritten) for (const { text } of lines) this.#writtenLate.add(text);
+    });
+    return false;
   }
 
   pending(): readonly PlacedLine[] {
@@ -56,6 +60,31 @@ export class AuditFile implements AuditSink {
   }
 
   async close(): Promise<void> {}
+
+  async #write(texts: readonly string[]): Promise<boolean> {
+    this.#isWriting = true;
+    try {
+      const start = this.#mayBeCut && (await endsInLine(this.#file)) ? '\n' : '';
+      await append(this.#file, start + texts.map((text) => `${text}\n`).join(''));
+      this.#mayBeCut = false;
+      this.#isBroken = false;
+      return true;
+    } catch (error) {
+      this.#report(accountOf(error));
+      this.#mayBeCut = true;
+      return false;
+    } finally {
+      this.#isWriting = false;
+    }
+  }
+
+  /** Logs once per outage. */
+  #report(reason: string): void {
+    const fix = 'make it writable and the missed events are appended; until then, see akamu audit';
+    if (!this.#isBroken)
+      this.#log.error('node', 'cannot write the audit log file', { reason, fix });
+    this.#isBroken = true;
+  }
 }
 
 /** Reopens the file each time, so that it can be rotated. */
@@ -71,19 +100,18 @@ async function append(file: string, text: string): Promise<void> {
 }
 
 /** Whether the file's last line lacks its newline. False if the file cannot be read. */
-function endsInLine(file: string): boolean {
-  const found = statSync(file, { throwIfNoEntry: false });
-  // Opening a pipe would block until its other end is opened.
-  if (!found?.isFile() || found.size === 0) return false;
-  let descriptor: number | undefined;
+async function endsInLine(file: string): Promise<boolean> {
+  let handle: FileHandle | undefined;
   try {
-    descriptor = openSync(file, 'r');
-    const last = new Uint8Array(1);
-    readSync(descriptor, last, 0, 1, found.size - 1);
-    return last[0] !== 0x0a;
+    const found = await stat(file);
+    // Opening a pipe would block until its other end is opened.
+    if (!found.isFile() || found.size === 0) return false;
+    handle = await open(file, 'r');
+    const { buffer } = await handle.read(new Uint8Array(1), 0, 1, found.size - 1);
+    return buffer[0] !== 0x0a;
   } catch {
     return false;
   } finally {
-    if (descriptor !== undefined) closeSync(descriptor);
+    await handle?.close();
   }
 }

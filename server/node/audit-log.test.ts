@@ -1,6 +1,15 @@
 // The server's events on their way into a real core, and all lines on their way to a file or syslog.
 
-import { appendFileSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import {
+  appendFileSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -129,6 +138,28 @@ test('a line that was cut off, by a crash or a full disk, takes none after it al
     [one, two].map((row) => JSON.parse(row).event.signal),
     ['one', 'two'],
   );
+});
+
+test('a file that hangs holds up no operator, and later gets each line once', async () => {
+  const hung = join(directory, 'hung.jsonl');
+  const audit = open(new Core(), new AuditFile(hung, LOG, 10));
+  // Opening a pipe blocks until it has a reader.
+  rmSync(hung);
+  execFileSync('mkfifo', [hung]);
+  for (const event of ['one', 'two']) {
+    audit.report(stopping(event));
+    await audit.settled();
+  }
+  let text = await readFile(hung, 'utf8');
+  rmSync(hung);
+  writeFileSync(hung, '');
+  const hasSecond = async (): Promise<boolean> => {
+    await audit.settled();
+    return readFileSync(hung, 'utf8').includes('two');
+  };
+  await until(hasSecond, () => 'the file never caught up');
+  text += readFileSync(hung, 'utf8');
+  assert.equal(text.match(/"(one|two)"/g), ['"one"', '"two"']);
 });
 
 /** A place that has room or not, and forgets with the process what it has not passed on yet. */

@@ -1,4 +1,4 @@
-// How an engine on SQLite deals with a database that fails.
+// How an engine on SQLite deals with a database that fails or hangs.
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -31,6 +31,35 @@ test('a recovery costs a start, and waits until one has been earned', async () =
     fail(member);
     await member.logged(/WARN node: this node has restarted too often; .* secs=\d{3} /);
     assert.is(member.engine.fault, 'restarted too often; waiting to start');
+  });
+});
+
+test('a node whose commit hangs turns away clients and peers, and resumes without a restart', async () => {
+  await withMembers(async (start) => {
+    const member = await start('a', { gossip: {} });
+    await member.ready();
+    const { engine } = member;
+    const store = storeOf(member);
+    const commit = store.commit.bind(store);
+    let release = (): void => {};
+    const released = new Promise<void>((resolve) => {
+      release = resolve;
+    });
+    store.commit = (batch) => released.then(() => commit(batch));
+    const { storageDeadlineMs } = LIMITS;
+    Object.assign(LIMITS, { storageDeadlineMs: LIMITS.storageCheckMs });
+    member.audit.report({ kind: 'node-stopping', signal: 'none' });
+    await member.audit.settled();
+    Object.assign(LIMITS, { storageDeadlineMs });
+    assert.equal([engine.fault, engine.gossip()], ['storage is not responding', 'stopped']);
+    const web = { method: 'GET', target: '/acme/directory', contentType: '', body: '' };
+    assert.is(await new Promise((resolve) => engine.answer(web, resolve)), undefined);
+    release();
+    await member.logged(/INFO node: storage is responding again/);
+    assert.equal([engine.fault, storeOf(member) === store], [undefined, true]);
+    const errors = member.lines.filter((line) => line.startsWith('ERROR'));
+    assert.is(errors.length, 1);
+    assert.match(errors[0]!, 'a database commit has not finished');
   });
 });
 

@@ -1,6 +1,7 @@
 // Supervises a node: opens the database and starts the core from its durable state. If the database
-// fails, it stops acknowledging requests and restarts (fail-stop, then recovery). Invariant: a
-// failed driver never responds again, and its successor sees only durable state.
+// fails, it stops acknowledging requests and restarts (fail-stop, then recovery). If it hangs, the
+// node is out of service until it responds, without a restart.
+// Invariant: a failed driver never responds again, and its successor sees only durable state.
 
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,8 +16,10 @@ import type { Feature } from '../../core/gossip/protocol.ts';
 import { planStart, type StartBudget } from '../../core/gossip/start-budget.ts';
 import type { Unavailable } from '../../core/host/ports.ts';
 import { fromBase64Url, toHex } from '../../core/lib/bytes.ts';
+import { LIMITS } from '../../core/lib/limits.ts';
 import { Node } from '../../core/node.ts';
 import type { Result } from '../../core/runtime/result.ts';
+import type { StorageOperation } from '../../core/runtime/storage-watchdog.ts';
 import type { ChannelStats } from '../../io/channel/channel.ts';
 import {
   type Answered,
@@ -116,8 +119,12 @@ interface Running {
 const RETRY_MS = [100, 500, 1000, 2000, 5000] as const;
 /** A cluster node that fails sooner after a recovery keeps backing off, to save its starts. */
 const STABLE_MS = 10_000;
-/** How often the database is checked, so that even an idle node notices losing it. */
-const CHECK_MS = 2_000;
+
+const STALLS: { readonly [operation in StorageOperation]: string } = {
+  commit: 'a database commit',
+  read: 'a database read',
+  sidecar: "a write to the issuance log's vote file",
+};
 
 export class Engine {
   readonly #options: EngineOptions;
@@ -153,7 +160,7 @@ export class Engine {
    */
   async start(beforeWait?: () => Promise<void>): Promise<void> {
     await this.#begin({ mustExist: false }, beforeWait);
-    this.#checks = setInterval(() => this.#check(), CHECK_MS).unref();
+    this.#checks = setInterval(() => this.#check(), LIMITS.storageCheckMs).unref();
   }
 
   /** Handles a request, or fails it immediately if the node cannot serve. */
@@ -165,17 +172,27 @@ export class Engine {
     return () => {};
   };
 
+  /** True while storage hangs, so that the database cannot be closed either. */
+  get isStalled(): boolean {
+    return this.#running?.driver.isStalled ?? false;
+  }
+
+  /** The running node, unless its storage hangs: whatever used it would hang too. */
+  get #usable(): Running | undefined {
+    return this.isStalled ? undefined : this.#running;
+  }
+
   /** Undefined when the node is ready, else why it is not. */
   get fault(): string | undefined {
-    if (this.#running === undefined) return this.#fault;
+    if (this.#usable === undefined) return this.#fault;
     if (this.#isStopping) return 'stopping';
-    return this.#clockFault ?? this.#running.node.unready ?? this.#tokens.outage?.fault;
+    return this.#clockFault ?? this.#usable.node.unready ?? this.#tokens.outage?.fault;
   }
 
   /** Error details from the database or peers. They name hosts, so only operators may see them. */
   get reason(): string | undefined {
-    if (this.#running === undefined) return this.#reason;
-    const { node, membership } = this.#running;
+    if (this.#usable === undefined) return this.#reason;
+    const { node, membership } = this.#usable;
     if (node.ready) return this.#tokens.outage?.reason;
     const reasons = [...(membership?.calls.reasons ?? [])];
     return reasons.length === 0 ? undefined : reasons.map((each) => each.join(': ')).join('\n');
@@ -201,22 +218,22 @@ export class Engine {
 
   /** This node's copy of the issuance log; undefined while the database is unavailable. */
   logReader(log: string): LogReader | undefined {
-    return this.#running && new LogReader(this.#running.store, log);
+    return this.#usable && new LogReader(this.#usable.store, log);
   }
 
   /** The view of this node for handling peer requests. */
   readonly gossip = (): PeerView => {
     const { cluster } = this.#options;
     if (cluster === undefined) return 'alone';
-    if (this.#running?.membership === undefined) return 'stopped';
-    const { driver, membership } = this.#running;
+    if (this.#usable?.membership === undefined) return 'stopped';
+    const { driver, membership } = this.#usable;
     return { driver, handover: this.#handover, settings: cluster.settings, ...membership };
   };
 
   /** The view of this node for handling operator requests. */
   readonly operator = (): OperatorView => {
-    if (this.#running === undefined) return 'stopped';
-    const { driver, membership, rotation, rekey, store } = this.#running;
+    if (this.#usable === undefined) return 'stopped';
+    const { driver, membership, rotation, rekey, store } = this.#usable;
     const { log } = this.#policy;
     const cluster: OperatorSide['cluster'] = membership && {
       descriptor: membership.descriptor,
@@ -240,7 +257,7 @@ export class Engine {
 
   /** The files that operators added to CAs; undefined while the database is unavailable. */
   readonly caFiles = async (): Promise<CaFiles | undefined> => {
-    const store = this.#running?.store;
+    const store = this.#usable?.store;
     return store && readCaFiles(store).catch(() => undefined);
   };
 
@@ -279,7 +296,7 @@ export class Engine {
   async leave(): Promise<readonly string[]> {
     this.announceStop();
     const forwarded = this.#handover.begin();
-    const result = await this.#running?.driver.command({ kind: 'leave' });
+    const result = await this.#usable?.driver.command({ kind: 'leave' });
     await forwarded;
     return result?.ok ? (result.value.lacking ?? []) : [];
   }
@@ -298,7 +315,7 @@ export class Engine {
 
   /** Retries each certificate until it is durable, across restarts of the core. */
   #recordOwn(): void {
-    const driver = this.#running?.driver;
+    const driver = this.#usable?.driver;
     if (driver === undefined) return;
     for (const own of this.#unrecorded.splice(0)) {
       void driver.command({ kind: 'own-certificate', ...own }).then((answer) => {
@@ -399,6 +416,8 @@ export class Engine {
       log: (line) => say(log, notices, line),
       audited,
       watch,
+      stalled: (operation) => this.#reportStall(operation),
+      recovered: () => log.info('node', 'storage is responding again'),
       fail: (error) => this.#recover(error),
     });
     if (this.#closed.signal.aborted) {
@@ -422,12 +441,13 @@ export class Engine {
   }
 
   #check(): void {
+    this.#running?.driver.checkStorage();
     const calls = this.#running?.membership?.calls;
     this.#judgeClock(calls?.fault);
     void calls?.checkOwnUrl();
     this.#recordOwn();
     this.#tokens.check();
-    const running = this.#running;
+    const running = this.#usable;
     if (running === undefined) return;
     Promise.all([running.store.check(), running.rekey.follow()]).catch((error: unknown) => {
       const isBusy = error instanceof StoreError && error.fault === 'overloaded';
@@ -442,6 +462,15 @@ export class Engine {
       log.info('node', 'the clock is back in sync with the other nodes');
     }
     this.#clockFault = fault;
+  }
+
+  #reportStall(operation: StorageOperation): void {
+    this.#fault = 'storage is not responding';
+    this.#reason = `${STALLS[operation]} has not finished in ${LIMITS.storageDeadlineMs / 1000} s`;
+    this.#options.log.error('node', `${this.#fault}; returning 503 until it does`, {
+      reason: this.#reason,
+      fix: 'check the disk or the database server; the node resumes by itself',
+    });
   }
 
   #recover(error: unknown): void {
@@ -466,6 +495,7 @@ export class Engine {
     const isStable = performance.now() - this.#recoveredMs >= STABLE_MS;
     if (isStable || this.#options.cluster === undefined) this.#attempts = 0;
     const { signal } = this.#closed;
+    let logged: string | undefined;
     while (!signal.aborted) {
       const delayMs = RETRY_MS[Math.min(this.#attempts++, RETRY_MS.length - 1)]!;
       // Unreferenced, so that the timer does not keep an otherwise finished process alive.
@@ -480,6 +510,8 @@ export class Engine {
         if (signal.aborted) return;
         this.#fault = 'cannot open the database; retrying';
         this.#reason = messageOf(error);
+        if (this.#reason === logged) continue;
+        logged = this.#reason;
         this.#options.log.error('node', 'cannot open the database', { reason: this.#reason });
       }
     }

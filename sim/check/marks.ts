@@ -58,6 +58,8 @@ export const MARKS = {
   'a crash lost changes': 'what was not durable must not have been shown',
   'a crash fell between commit and answer': 'the client cannot know, and tries again',
   'a crash fell in the middle of a step': 'half of the effects were never carried out',
+  'storage missed its deadline': 'the node must leave service, and end its open requests',
+  'stalled storage recovered': 'the node must resume without a restart',
   'a commit failed': 'the process must stop itself',
   'a backup was put back': 'old content, old numbers',
   'a node came back empty': 'it must not be taken for one that has seen everything',

@@ -23,6 +23,7 @@ import { durableBeforeVisible } from './durable-before-visible.ts';
 import { expiryVotes } from './expiry-votes.ts';
 import { firstContact } from './first-contact.ts';
 import { grants } from './grants.ts';
+import { hungDisk } from './hung-disk.ts';
 import { keyRotation } from './key-rotation.ts';
 import { lastWords } from './last-words.ts';
 import { leaseEpochs } from './lease-epochs.ts';
@@ -122,4 +123,5 @@ export const CHECKERS: readonly CheckerFactory[] = [
   grants,
   manualIssuance,
   availability,
+  hungDisk,
 ];

@@ -26,6 +26,7 @@ const REASONS: readonly OptionName[] = [
   'clockJumpsPerHour',
   'pausesPerHour',
   'diskFaultsPerHour',
+  'diskHangsPerHour',
   'restoresPerHour',
   'emptiesPerHour',
   'damagesPerHour',

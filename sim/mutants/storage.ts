@@ -3,6 +3,7 @@
 
 import { keyText, type Record } from '../../core/crdt/record.ts';
 import { CommitLog } from '../../core/runtime/commit-log.ts';
+import { StorageWatchdog } from '../../core/runtime/storage-watchdog.ts';
 import type { Environment } from '../world/environment.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Changes, DiskView } from '../world/observation.ts';
@@ -58,6 +59,15 @@ export const STORAGE: readonly Mutant[] = [
     seeds: 2,
     options: { diskFaultsPerHour: 600 },
     build: ignoresFailure,
+  },
+  {
+    name: 'a commit has no deadline',
+    what: 'a node whose disk hangs stays ready',
+    catchers: ['hung-disk'],
+    seeds: 2,
+    options: { diskHangsPerHour: 60, faultSecs: 60 },
+    build: AS_IT_IS,
+    patches: [patch(StorageWatchdog, 'check', () => () => {})],
   },
   {
     name: 'a restart forgets what the replica was',

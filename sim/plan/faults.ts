@@ -52,7 +52,25 @@ const KINDS: readonly Kind[] = [
     make: (draw, atUs, node, options) => {
       const fails = draw.chance(500_000);
       const slowdown = fails ? 1 : draw.pick([5, 50, 500]);
-      return { kind: 'disk', atUs, node, fails, slowdown, forUs: lengthUs(draw, options) };
+      return {
+        kind: 'disk',
+        atUs,
+        node,
+        fails,
+        slowdown,
+        hangs: false,
+        forUs: lengthUs(draw, options),
+      };
+    },
+  },
+  {
+    name: 'hang',
+    rate: 'diskHangsPerHour',
+    each: 'node',
+    make: (draw, atUs, node, options) => {
+      // Most hangs should outlast the deadline.
+      const forUs = lengthUs(draw, options) + draw.below(60 * SECOND);
+      return { kind: 'disk', atUs, node, fails: false, slowdown: 1, hangs: true, forUs };
     },
   },
   {

@@ -353,6 +353,13 @@ export const OPTIONS = {
     swarm: [0, 0, 6],
     about: 'Disk failures and slowdowns, per node.',
   },
+  diskHangsPerHour: {
+    default: 0,
+    min: 0,
+    max: 3600,
+    swarm: [0, 0, 6],
+    about: 'Periods in which no disk operation finishes, per node.',
+  },
   restoresPerHour: {
     default: 0,
     min: 0,

@@ -68,11 +68,12 @@ export interface ClockDecision extends On, Span {
   readonly monoPpm: number;
 }
 
-/** Commits and reads take `slowdown` times as long, or the next commit fails. */
+/** Commits and reads take `slowdown` times as long, or the next commit fails, or all I/O hangs. */
 export interface DiskDecision extends On, Span {
   readonly kind: 'disk';
   readonly slowdown: number;
   readonly fails: boolean;
+  readonly hangs: boolean;
 }
 
 /** Restores, at `atUs`, a backup taken at `backupUs`. */

@@ -66,6 +66,7 @@ function verbText(decision: Decision): string {
     case 'pause':
       return decision.suspend ? 'suspend' : 'pause';
     case 'disk':
+      if (decision.hangs) return 'disk hangs';
       return decision.fails ? 'disk fails' : 'disk is slow';
     default:
       return decision.kind;
@@ -83,6 +84,7 @@ function detailsText(decision: Decision): string {
     case 'clock':
       return clockText(decision);
     case 'disk':
+      if (decision.hangs) return `for ${durationText(decision.forUs)}`;
       return `${decision.slowdown}x slower for ${durationText(decision.forUs)}`;
     case 'restore':
       return `backup of ${durationText(decision.backupUs)}, down for ${durationText(decision.downUs)}`;

@@ -100,6 +100,7 @@ export const VERBS: Table = {
     node: ON,
     slowdown: { called: 'slowdown', notation: FACTOR, default: 1 },
     fails: { called: 'fails', notation: SWITCH, default: false },
+    hangs: { called: 'hangs', notation: SWITCH, default: false },
     forUs: FOR,
   },
   restore: { node: ON, backupUs: { called: 'backup', notation: DURATION }, downUs: DOWN },

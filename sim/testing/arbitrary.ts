@@ -116,6 +116,7 @@ export function decisions(nodes: number, clients: number): fc.Arbitrary<Decision
       ...span,
       slowdown: fc.integer({ min: 1, max: 1000 }),
       fails: fc.boolean(),
+      hangs: fc.boolean(),
     }),
     fc.record({ ...of('restore'), ...base, backupUs: TIME, downUs: TIME }),
     fc.record({ ...of('empty'), ...base, downUs: TIME }),

@@ -63,6 +63,8 @@ export class Machine implements NodeView, Platform {
   slowdown = 1;
   /** The next commit fails. */
   diskFails = false;
+  /** No disk operation finishes. */
+  diskHangs = false;
   /** The machine has joined the cluster and has not been retired. */
   mayRun = true;
   /** Another machine has been started with a copy of its disk. */
@@ -97,6 +99,10 @@ export class Machine implements NodeView, Platform {
 
   get isPaused(): boolean {
     return this.#running?.isPaused === true;
+  }
+
+  get isReady(): boolean {
+    return this.node?.ready === true && !this.#running!.host.isStalled;
   }
 
   get descriptor(): NodeDescriptor {
@@ -148,6 +154,16 @@ export class Machine implements NodeView, Platform {
   resume(): void {
     this.#running?.resume();
     this.clockTurned();
+  }
+
+  hangDisk(): void {
+    this.diskHangs = true;
+    this.#running?.watchStorage();
+  }
+
+  releaseDisk(): void {
+    this.diskHangs = false;
+    this.#running?.storage.release();
   }
 
   /** The clocks were changed, so the alarm may be due sooner or later. */

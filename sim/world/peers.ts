@@ -233,7 +233,8 @@ export class Peers {
     };
     const name = `${to} ${boot} ${exchange}`;
     if (this.#relays.has(name)) return;
-    if (toBoot !== this.#owner.boot || this.#rejects(from, 'request', content)) {
+    const isUnavailable = toBoot !== this.#owner.boot || this.#owner.host.isStalled;
+    if (isUnavailable || this.#rejects(from, 'request', content)) {
       this.#send(to, { kind: 'unreachable', exchange, boot });
     } else if (!knowsCall(this.#release, 'relay')) respond('not understood');
     else {
@@ -243,6 +244,10 @@ export class Peers {
   }
 
   #serveHandshake(to: Endpoint, { exchange, boot, hello: theirs }: ContentOf<'introduce'>): void {
+    if (this.#owner.host.isStalled) {
+      this.#send(to, { kind: 'unreachable', exchange, boot });
+      return;
+    }
     const { descriptor } = theirs;
     const hello = this.#admission.answer(theirs);
     this.#send(to, { kind: 'introduction', exchange, boot, hello });

@@ -8,6 +8,7 @@ import type { Answered } from '../../core/host/host.ts';
 import { Host, waitsForDisk } from '../../core/host/host.ts';
 import type { HostPorts } from '../../core/host/ports.ts';
 import { Rotation, type RotationPorts } from '../../core/host/rotation.ts';
+import { LIMITS } from '../../core/lib/limits.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { Input } from '../../core/modules.ts';
 import type { Changes } from '../../core/runtime/commit-log.ts';
@@ -57,15 +58,16 @@ const RESPONSES = new WeakMap<Effect, Effect>();
 export class Process {
   readonly host: Host;
   readonly alarm: Alarm;
+  readonly storage: Storage;
   readonly #env: Environment;
   readonly #machine: Platform;
-  readonly #storage: Storage;
   readonly #connections: Connections;
   readonly #peers: Peers;
   readonly #rotation: Rotation<NodeKeys>;
   /** While the process is paused: the events that it handles when it resumes. */
   #missed: (() => void)[] | undefined;
   #lastInput: Input | undefined;
+  #isWatchingStorage = false;
 
   constructor(env: Environment, machine: Platform, node: StateMachine<Input, Effect>) {
     const { index, boot } = machine;
@@ -95,7 +97,7 @@ export class Process {
     this.alarm = new Alarm(env.queue, machine.clock, this.whenAwake, () => {
       this.host.submit({ kind: 'tick' });
     });
-    this.#storage = new Storage(env, machine, {
+    this.storage = new Storage(env, machine, {
       whenAwake: this.whenAwake,
       beforeQueuedRead: () => this.isPaused || machine.reached({ at: 'visible', next: 'load' }),
     });
@@ -114,6 +116,7 @@ export class Process {
       outdated: (later) => this.#later(TURN_US, () => this.#rotation.renew(later)),
     });
     if (env.options.rekeySecs > 0) this.#watchRollover();
+    this.watchStorage();
   }
 
   get isPaused(): boolean {
@@ -122,7 +125,7 @@ export class Process {
 
   /** The changes that a crash would lose now, oldest first. */
   get unsynced(): readonly Changes[] {
-    return [...this.#storage.unsynced, ...this.host.executor.log.gathered];
+    return [...this.storage.unsynced, ...this.host.executor.log.gathered];
   }
 
   pause(): void {
@@ -150,11 +153,23 @@ export class Process {
     const { call } = content;
     const respond = this.#connections.responder(from, call);
     const report: Answered<Result> = (result) => respond(result && responseOf(result));
-    if (content.kind === 'request' && this.#rejectsClient()) respond(undefined);
+    if (this.host.isStalled && content.kind !== 'hangup') respond(undefined);
+    else if (content.kind === 'request' && this.#rejectsClient()) respond(undefined);
     else if (content.kind === 'request') this.#connections.accept(content.web, respond, { call });
     else if (content.kind === 'command') this.host.command(content.command, report);
     else if (content.kind === 'rotate') this.#rotation.run(report);
     else if (content.kind === 'hangup') this.#connections.hangUp(call);
+  }
+
+  /** The server always checks its storage. Here that would only slow down runs over days. */
+  watchStorage(): void {
+    if (this.#isWatchingStorage || !(this.#machine.diskHangs || this.host.isStalled)) return;
+    this.#isWatchingStorage = true;
+    this.#startTimer(LIMITS.storageCheckMs, () => {
+      this.#isWatchingStorage = false;
+      this.host.checkStorage();
+      this.watchStorage();
+    });
   }
 
   /** All volatile state is lost, and open connections are reset. */
@@ -162,7 +177,7 @@ export class Process {
     this.host.executor.halt();
     this.host.stop();
     this.alarm.cancel();
-    this.#storage.close();
+    this.storage.close();
     this.#peers.stop();
     this.#rotation.abort();
   }
@@ -189,9 +204,12 @@ export class Process {
       soon: (action) => this.#later(TURN_US, action),
       startTimer: this.#startTimer,
       wake: (monoMs) => this.alarm.set(monoMs),
-      commit: (changes, committed, failed) => this.#storage.commit(changes, committed, failed),
-      writeSidecar: (text, written) => this.#storage.writeVoteFile(text, written),
-      read: (load, done) => this.#storage.read(load, done),
+      commit: (changes, committed, failed) => this.storage.commit(changes, committed, failed),
+      writeSidecar: (text, written) => this.storage.writeVoteFile(text, written),
+      read: (load, done) => this.storage.read(load, done),
+      probeStorage: (done) => this.storage.probe(done),
+      stalled: () => env.mark('storage missed its deadline', index),
+      recovered: () => env.mark('stalled storage recovered', index),
       validate: (request, done) => {
         env.internet().validate(index, request, (result) => this.#later(0, () => done(result)));
       },
@@ -246,7 +264,7 @@ export class Process {
         const present = `${env.nodeName(machine.index)}-${machine.boot}-${++count}`;
         return { present, before: machine.keys.present, madeMs };
       },
-      store: (keys, done) => this.#storage.commit([changesOf(keys)], done, this.host.executor.fail),
+      store: (keys, done) => this.storage.commit([changesOf(keys)], done, this.host.executor.fail),
       use: (keys, done) => {
         machine.keys = keys;
         done();

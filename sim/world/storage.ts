@@ -23,6 +23,7 @@ export interface Hardware {
   readonly voteFile: VoteFile;
   readonly slowdown: number;
   readonly diskFails: boolean;
+  readonly diskHangs: boolean;
 }
 
 export interface StorageUser {
@@ -50,6 +51,8 @@ export class Storage {
   readonly #commits: Commit[] = [];
   /** The latest text for the vote file that is committed but not yet written. */
   #unwritten: string | undefined;
+  /** Operations that would have finished if the disk did not hang. */
+  readonly #hung: (() => void)[] = [];
   #isClosed = false;
 
   constructor(env: Environment, machine: Hardware, user: StorageUser) {
@@ -86,6 +89,15 @@ export class Storage {
       if (this.#unwritten === text) this.#unwritten = undefined;
       this.#user.whenAwake(written);
     });
+  }
+
+  probe(done: () => void): void {
+    this.#after(this.#env.options.diskUs, COMMIT_TIME, () => this.#user.whenAwake(done));
+  }
+
+  /** The disk no longer hangs. */
+  release(): void {
+    for (const action of this.#hung.splice(0)) if (!this.#isClosed) action();
   }
 
   close(): void {
@@ -126,7 +138,8 @@ export class Storage {
     const minUs = meanUs >> 1;
     const restUs = draws.exponential(meanUs - minUs, of, index, momentKey(queue.nowUs));
     queue.add(queue.nowUs + (minUs + restUs) * slowdown, () => {
-      if (!this.#isClosed) action();
+      if (this.#machine.diskHangs) this.#hung.push(action);
+      else if (!this.#isClosed) action();
     });
   }
 }

@@ -28,6 +28,9 @@ export interface NodeView {
   /** A process is running (it may be paused). */
   readonly isUp: boolean;
   readonly isPaused: boolean;
+  /** What `/readyz` would report. */
+  readonly isReady?: boolean;
+  readonly diskHangs?: boolean;
   readonly disk: DiskView;
   /** How many processes have started. */
   readonly boot: number;
