@@ -65,7 +65,7 @@ export const STORAGE: readonly Mutant[] = [
     what: 'a node whose disk hangs stays ready',
     catchers: ['hung-disk'],
     seeds: 2,
-    options: { diskHangsPerHour: 60, faultSecs: 60 },
+    options: { diskHangsPerHour: 180, faultSecs: 120, safetySecs: 90, clients: 1 },
     build: AS_IT_IS,
     patches: [patch(StorageWatchdog, 'check', () => () => {})],
   },
