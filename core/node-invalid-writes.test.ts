@@ -51,15 +51,16 @@ test("the application's own checks count too", () => {
   assert.equal(rig.select({ kind: 'certificate', limit: 1 }), []);
 });
 
-test('a single node can still change a record that an earlier release left invalid', () => {
-  const before = new Rig();
+test('a node without peers can still change a record that an earlier release left invalid', () => {
+  const before = new Rig({ node: 'a' });
   const id = Client.registered(before).kid.split('/').at(-1)!;
-  const { database, facts } = before;
   const row = before.record('account', id);
-  database.set(`account/${id}`, { ...row, fields: { ...row.fields, keys: ['b', 'a'] } });
-  const rig = new Rig({ database, facts });
-  assert.is(rig.administer({ kind: 'deactivate', account: id })!.status, 200);
-  assert.is.not(rig.record('account', id).fields['status'], 'valid');
+  before.database.set(`account/${id}`, { ...row, fields: { ...row.fields, keys: ['b', 'a'] } });
+  const stored = () => ({ database: new Map(before.database), facts: before.facts });
+  for (const rig of [new Rig(stored()), new Cluster(['a'], stored()).rig('a')]) {
+    assert.is(rig.administer({ kind: 'deactivate', account: id })!.status, 200);
+    assert.is.not(rig.record('account', id).fields['status'], 'valid');
+  }
 });
 
 test('a validation error that quotes half a character is stored', () => {

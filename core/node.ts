@@ -59,7 +59,7 @@ export class Node extends Runtime<Akamu, Command> {
       ...this.sizes,
       position: replica.seq,
       origins: vectorOf(replica).size,
-      setAside: this.context.gossip?.setAside ?? 0,
+      setAside: this.context.gossip?.recordsSetAside ?? 0,
       leases: leases?.size ?? 0,
       lags: lags(this.context),
       syncedMonoMs: this.context.gossip?.peers.syncedMonoMs,

@@ -29,7 +29,7 @@ export function reportCompromise(tx: Transaction, certificate: Draft): void {
   const { spkiHash } = certificateSpec(certificate);
   const report = first(tx.timestamp(), { atMs: tx.now.wallMs, serial: certificate.id });
   tx.put(CERTIFICATE, certificate.id, { compromise: report });
-  if (compromiseRefusal(tx, spkiHash) === undefined)
+  if (tx.get(COMPROMISED_KEY.name, spkiHash) === undefined)
     tx.put(COMPROMISED_KEY, spkiHash, { made: report });
 }
 

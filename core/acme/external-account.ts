@@ -94,7 +94,7 @@ export function bindExternalAccount(
     ...(grants && !isListed && { grants }),
     ...(profile !== undefined && { profile }),
   };
-  const made = creation(tx, record);
+  const made = madeIfMissing(tx, record);
   if (record !== undefined && isForMany(record)) return { ...bound, isShared: true };
   if (policy.sharedEabKeys?.has(inner.kid)) {
     tx.put(EAB, id, { ...made, status: 'active' });
@@ -159,7 +159,7 @@ export function revokeKey(tx: Transaction, kid: string, by: string): KeyRevocati
   if (record === undefined && !tx.policy.eabKeys.has(kid)) return undefined;
   const usedBy = (record && registerMember(record, 'used', 'account')) ?? null;
   if (record !== undefined && isWithdrawn(record)) return { usedBy, isNew: false };
-  const made = creation(tx, record);
+  const made = madeIfMissing(tx, record);
   tx.put(EAB, id, { ...made, status: 'revoked' });
   audit(tx, { kind: 'eab-revoked', kid, by });
   return { usedBy, isNew: true };
@@ -217,7 +217,7 @@ function publish(tx: Transaction, kid: string, secret: Uint8Array): void {
   const fingerprint = fingerprintOf(tx, id, secret);
   const listed = relisted(record, node, fingerprint);
   if (listed !== undefined) {
-    const made = creation(tx, record);
+    const made = madeIfMissing(tx, record);
     tx.put(EAB, id, { ...made, status: 'active', listed });
     audit(tx, { kind: 'eab-listed', kid });
   }
@@ -298,7 +298,7 @@ function contextOf(id: string): string {
 }
 
 /** The `made` field of a key from a config file, unless its record has one. */
-function creation(tx: Transaction, record: Draft | undefined): Patch<typeof EAB> {
+function madeIfMissing(tx: Transaction, record: Draft | undefined): Patch<typeof EAB> {
   if (record?.fields['made'] !== undefined) return {};
   return { made: first(tx.timestamp(), { createdMs: tx.now.wallMs }) };
 }

@@ -1,7 +1,7 @@
 // Files signed for a CA after its creation: the next intermediate certificate, its key if that is
 // new, and the root's next CRL. An operator imports them on one node, and they replicate as
 // records, also to nodes that join later. Keys are always sealed.
-// Invariant: these records are never changed or deleted. server/ca/succession.ts decides from the
+// Invariant: a valid record is never changed or deleted. server/ca/succession.ts decides from the
 // certificates which ones apply.
 
 import { featureGate } from '../cluster/features.ts';

@@ -16,6 +16,7 @@ import {
   dropPull,
   newScan,
   type Pull,
+  pauseFullSync,
   type ReplicaState,
   type ReplicaUpdate,
   reconciler,
@@ -55,7 +56,7 @@ export interface Receipt extends ReplicaUpdate {
  */
 const DAYS_AHEAD = 8;
 
-/** The next sync request for a peer. Without one, it continues no pull. */
+/** The next sync request for a peer. Without a peer, it ignores any pull in progress. */
 export function syncRequest(state: ReplicaState, peer?: string): SyncRequest {
   const pull = peer === undefined ? undefined : state.pulls.get(peer);
   const scan = pull?.scan;
@@ -146,7 +147,11 @@ function follow(state: ReplicaState, peer: string, delta: Delta, lastDay: number
   const listedFloor = scan?.done ? scan.gcWatermark : EMPTY_VECTOR;
   const misses = !coversAll(joinVectors(vector, listedFloor), delta.gcWatermark);
   if (delta.complete === null || misses || scan?.done === false) {
-    return isFetch ? { ...stay, state: onward(state, peer, delta, misses) } : stay;
+    if (isFetch) return { ...stay, state: onward(state, peer, delta, misses) };
+    // Recent writes that do not fit into one delta need a cursor, or they would never be confirmed.
+    const isBacklog = pull.everything && delta.chain === '' && delta.next !== null;
+    if (!isBacklog) return stay;
+    return { ...stay, state: onward(pauseFullSync(state, peer), peer, delta, misses) };
   }
   const promoted = promote(state, delta, delta.complete, listedFloor, lastDay);
   const ended = isFetch ? dropPull(promoted, peer) : promoted;
@@ -197,6 +202,7 @@ function onward(state: ReplicaState, peer: string, delta: Delta, misses: boolean
     cursor: delta.next,
     chain: isNew ? `${state.boot}.${state.chains + 1}` : before.chain,
     everything: before?.everything ?? false,
+    paused: before?.paused,
     scan: mustList ? newScan(delta.gcWatermark) : (before?.scan ?? null),
   };
   const pulls = new Map(state.pulls).set(peer, pull);

@@ -42,6 +42,8 @@ export interface Pull {
   readonly chain: string;
   /** A full sync: request everything, whatever our vector covers. It repairs a divergence. */
   readonly everything: boolean;
+  /** A full sync that waits until this pull has caught up with the peer's recent writes. */
+  readonly paused?: Pull | undefined;
   /** The key scan, if one is running or has finished. */
   readonly scan: {
     /** The peer's GC watermark when the scan began, which the scan catches up with. */
@@ -236,11 +238,13 @@ export function purge(
   return { state: { ...state, gcWatermark, manifest }, put: [], remove };
 }
 
-/** Abandons the pull from a peer. The next one starts from the vector. */
+/** Ends the pull from a peer. A paused full sync resumes; otherwise the next starts from the vector. */
 export function dropPull(state: ReplicaState, peer: string): ReplicaState {
   if (!state.pulls.has(peer)) return state;
   const pulls = new Map(state.pulls);
-  pulls.delete(peer);
+  const { paused } = pulls.get(peer)!;
+  if (paused === undefined) pulls.delete(peer);
+  else pulls.set(peer, paused);
   return { ...state, pulls };
 }
 
@@ -305,9 +309,22 @@ export function pullEverything(before: ReplicaState, peer: string): ReplicaState
   return { ...state, chains, pulls: new Map(state.pulls).set(peer, pull) };
 }
 
-/** Whether a full sync from this peer is in progress. */
-export function isRepairing({ pulls }: ReplicaState, peer: string): boolean {
-  return pulls.get(peer)?.everything === true;
+/** The full sync from this peer, if one is running or paused. */
+export function fullSyncWith({ pulls }: ReplicaState, peer: string): Pull | undefined {
+  const pull = pulls.get(peer);
+  return pull?.everything ? pull : pull?.paused;
+}
+
+/**
+ * Puts an ordinary pull in front of the running full sync. Its key scan is abandoned, because it
+ * cannot hold up other peers' records meanwhile.
+ */
+export function pauseFullSync(state: ReplicaState, peer: string): ReplicaState {
+  const paused = { ...state.pulls.get(peer)!, scan: null };
+  const chains = state.chains + 1;
+  const chain = `${state.boot}.${chains}`;
+  const pull: Pull = { cursor: null, chain, everything: false, scan: null, paused };
+  return { ...state, chains, pulls: new Map(state.pulls).set(peer, pull) };
 }
 
 /** A key scan that starts at this GC watermark of the peer. */

@@ -248,7 +248,7 @@ export interface SyncResult {
   /** The peer has records for us that have to wait for a later round. */
   readonly isDeferred?: boolean;
   /** This was an ordinary sync in the middle of a full sync, which goes on at once. */
-  readonly resumesRepair?: boolean;
+  readonly resumesFullSync?: boolean;
   /** The version that it speaks, if the message could show that. */
   readonly protocol?: number;
   /** Set if a delta was merged. */

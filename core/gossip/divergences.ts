@@ -9,10 +9,15 @@ import type { Effects } from './effects.ts';
 const REMINDER_MS = 3_600_000;
 
 export class Divergences {
+  readonly #isAnswering: (peer: string) => boolean;
   /** The peers whose digest differed at the last comparison. */
   readonly #peers = new Set<string>();
   /** When the open incident was last reported, if there is one. */
   #reportedMonoMs: number | undefined;
+
+  constructor(isAnswering: (peer: string) => boolean) {
+    this.#isAnswering = isAnswering;
+  }
 
   /** The scrub has found rows missing. */
   lost(monoMs: number, out: Effects): void {
@@ -30,10 +35,11 @@ export class Divergences {
     this.#report('replicas have diverged; starting a full sync', { peer }, monoMs, out);
   }
 
-  /** A peer has our digest. Those that are no longer `members` are not waited for. */
-  agrees(peer: string, members: ReadonlyMap<string, unknown>, out: Effects): void {
-    const didDiffer = this.#peers.delete(peer);
-    if ([...this.#peers].some((other) => members.has(other))) return;
+  /** A peer has our digest. Those that have gone are not waited for. */
+  agrees(peer: string, out: Effects): void {
+    const didDiffer = this.#peers.size > 0;
+    this.#peers.delete(peer);
+    if ([...this.#peers].some(this.#isAnswering)) return;
     if (didDiffer) out.log('info', 'repair complete; the replicas match again');
     this.#peers.clear();
     this.#reportedMonoMs = undefined;

@@ -105,7 +105,7 @@ export class Gossip {
   readonly #driftLog = new DriftLog();
   #quietFromMs = 0;
   #hasServed = false;
-  #setAside = 0;
+  #recordsSetAside = 0;
   /** Log lines that the next `flush` returns. */
   readonly #lines = new Effects();
 
@@ -120,7 +120,7 @@ export class Gossip {
     this.acknowledgements = this.#acks;
     this.#bootstrap = new Bootstrap(schema, intervalMs);
     const check = (this.check = new RecordCheck(schema, validator, membership));
-    const divergences = new Divergences();
+    const divergences = new Divergences((peer) => this.#rounds.isAnswering(peer));
     this.#maintenance = new Maintenance(hash, intervalMs, divergences);
     this.#votes = new ClockVotes(options.tombstoneTtlMs ?? LIMITS.tombstoneTtlMs);
     this.#sessions = {
@@ -128,7 +128,7 @@ export class Gossip {
       bulkLimits: (wallMs) => (wallMs < this.#quietFromMs ? page : bulkPage),
       codecs: new VectorCodecs(protocolNames(membership.announcements.own.protocol)),
       conflicts: new Conflicts(),
-      inRepair: new Set(),
+      lastRequestWasFullSync: new Set(),
     };
   }
 
@@ -144,8 +144,8 @@ export class Gossip {
   }
 
   /** How many invalid records this process has set aside. */
-  get setAside(): number {
-    return this.#setAside;
+  get recordsSetAside(): number {
+    return this.#recordsSetAside;
   }
 
   /** The key of the next barrier, as `barrier-passed` will report it. */
@@ -274,7 +274,7 @@ export class Gossip {
         this.#maintenance.scrub(store, out);
         return;
       case 'set-aside':
-        if (setAside(store, out, this.#sessions, input.key)) this.#setAside++;
+        if (setAside(store, out, this.#sessions, input.key)) this.#recordsSetAside++;
         return;
       case 'adopt-orphans':
         this.#maintenance.adoptOrphans(store, out);

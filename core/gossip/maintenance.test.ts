@@ -253,7 +253,7 @@ test('to start again costs no entry in any vector, unless something was written 
 
 test('a batch that is still queued when the scrub has finished does nothing', () => {
   const out = new Effects();
-  new Maintenance(HASH, 1000, new Divergences()).scrub(
+  new Maintenance(HASH, 1000, new Divergences(() => true)).scrub(
     { replica: emptyReplica(SCHEMA, 'a.1', 'boot') } as Store,
     out,
   );

@@ -7,7 +7,7 @@ import type { KeyedHash } from '../crdt/digest.ts';
 import { type Receipt, receive, skipOwn } from '../crdt/receive.ts';
 import { keyOf } from '../crdt/record.ts';
 import {
-  isRepairing,
+  fullSyncWith,
   pullEverything,
   type ReplicaState,
   reincarnate,
@@ -60,7 +60,7 @@ export function mergeDelta(
   const kinds = added.map(({ kind }) => kind);
   const gain = { kinds, isComplete: result === 'complete', isEstablished: delta.isEstablished };
   const stored = { vector: about.seen, last: delta.known ?? undefined };
-  out.commit(replica, { ...receipt, state: compared(store, out, merger, peer, receipt) });
+  out.commit(replica, { ...receipt, state: repairIfDiverged(store, out, merger, peer, receipt) });
   // A full sync waits for the next round, so that a divergence that never heals cannot flood the
   // network.
   const isMore = result === 'merged' && delta.next !== null;
@@ -69,19 +69,19 @@ export function mergeDelta(
 }
 
 /** The state after a receipt, with a full sync if the digests differ and none is running. */
-function compared(
+function repairIfDiverged(
   { now }: Store,
   out: Effects,
-  { conflicts, divergences, membership }: Merger,
+  { conflicts, divergences }: Merger,
   peer: string,
   { agrees, state }: Receipt,
 ): ReplicaState {
-  if (agrees === true) divergences.agrees(peer, membership.members, out);
-  if (agrees !== false || isRepairing(state, peer) || !conflicts.mayReconcile(peer, now.monoMs))
+  if (agrees === true) divergences.agrees(peer, out);
+  if (agrees !== false || fullSyncWith(state, peer) || !conflicts.mayReconcile(peer, now.monoMs))
     return state;
   out.mark('a divergence was noticed');
   const pulling = pullEverything(state, peer);
-  if (!isRepairing(pulling, peer)) return pulling;
+  if (!fullSyncWith(pulling, peer)) return pulling;
   divergences.differs(peer, now.monoMs, out);
   // Our own digest may be the wrong one, so rebuild it as well.
   return pulling.scrub === null ? beginScrub(pulling) : pulling;

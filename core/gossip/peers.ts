@@ -146,7 +146,7 @@ export class Peers {
     }
     // Even a passive node does this, so that it gets what does not fit into one push, and finds out
     // that a peer answers again.
-    const hasMore = followUp === 'again' || result.resumesRepair;
+    const hasMore = followUp === 'again' || result.resumesFullSync;
     const isDue = hasMore || isStale || !this.#rounds.isAnswering(peer);
     if (isDue && this.#rounds.ask(peer, monoMs)) this.sync(peer, out);
   }

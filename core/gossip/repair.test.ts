@@ -2,7 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { isRepairing } from '../crdt/replica.ts';
+import { fullSyncWith } from '../crdt/replica.ts';
 import { Cluster } from '../testing/cluster.ts';
 
 const PAGE = { records: 4, bytes: 100_000 };
@@ -25,7 +25,7 @@ function underRepair(names: readonly string[]): Cluster {
 
 function repairs(cluster: Cluster, node: string): boolean {
   const { replica } = cluster.rig(node).node.context;
-  return [...cluster.rigs.keys()].some((peer) => isRepairing(replica, peer));
+  return [...cluster.rigs.keys()].some((peer) => fullSyncWith(replica, peer));
 }
 
 function hopUntil(cluster: Cluster, isDone: () => boolean): void {
@@ -33,6 +33,11 @@ function hopUntil(cluster: Cluster, isDone: () => boolean): void {
     assert.ok(hops < 2000, 'it ends');
     cluster.hop(ONE_WAY_MS);
   }
+}
+
+/** How each answer of a node that waited for a peer has ended. */
+function outcomes(cluster: Cluster, node: string): readonly string[] {
+  return cluster.rig(node).effects.flatMap((each) => (each.kind === 'release' ? each.outcome : []));
 }
 
 /** Keeps writing on both nodes until the repair is over. */
@@ -51,12 +56,20 @@ test('a peer confirms every write during a full sync in both directions', () => 
   const cluster = underRepair(['a', 'b']);
   writeThroughRepair(cluster);
   for (const node of ['a', 'b']) {
-    const outcomes = cluster
-      .rig(node)
-      .effects.flatMap((each) => (each.kind === 'release' ? [each.outcome] : []));
-    assert.ok(outcomes.length > 10);
-    assert.equal([...new Set(outcomes)], ['replicated']);
+    assert.ok(outcomes(cluster, node).length > 10);
+    assert.equal(new Set(outcomes(cluster, node)), new Set(['replicated']));
   }
+  assert.ok(cluster.rig('b').record('notice', 'notice-99'));
+});
+
+test('a burst of writes that needs several deltas goes ahead of the full sync', () => {
+  const cluster = underRepair(['a', 'b']);
+  const ids = Array.from({ length: 3 * PAGE.records }, (_, at) => `burst-${at}`);
+  cluster.rig('a').administer({ kind: 'note-notices', ids, what: 'told', atMs: 1 });
+  for (let hops = 0; hops < 14; hops++) cluster.hop(ONE_WAY_MS);
+  assert.ok(repairs(cluster, 'b'));
+  writeThroughRepair(cluster);
+  assert.equal(new Set(outcomes(cluster, 'a')), new Set(['replicated']));
   assert.ok(cluster.rig('b').record('notice', 'notice-99'));
 });
 

@@ -11,7 +11,7 @@ import {
   encodeRequest,
 } from '../crdt/delta.ts';
 import { syncRequest } from '../crdt/receive.ts';
-import { isRepairing, vectorOf } from '../crdt/replica.ts';
+import { fullSyncWith, vectorOf } from '../crdt/replica.ts';
 import { type DeltaLimits, isNewcomer, serve } from '../crdt/serve.ts';
 import { coversAll, EMPTY_VECTOR, hasNewsOf, type VersionVector } from '../crdt/version-vector.ts';
 import type { Json } from '../lib/json.ts';
@@ -30,7 +30,7 @@ export interface Sessions extends Merger {
   bulkLimits(wallMs: number): DeltaLimits;
   readonly codecs: VectorCodecs;
   /** The peers whose last request from us belonged to a full sync. */
-  readonly inRepair: Set<string>;
+  readonly lastRequestWasFullSync: Set<string>;
   readonly sha256: (text: string) => Uint8Array;
 }
 
@@ -46,8 +46,9 @@ export function startSync(store: Store, out: Effects, sessions: Sessions, sync: 
   const { peer, url, seen, reason } = sync;
   // Every second request of a full sync is an ordinary one, so that barriers and confirmations go on.
   const running = store.replica.pulls.get(peer);
-  const isInterlude = running?.everything && running.cursor !== null && sessions.inRepair.has(peer);
-  const pull = isInterlude ? undefined : running;
+  const isOrdinaryTurn =
+    running?.everything && running.cursor !== null && sessions.lastRequestWasFullSync.has(peer);
+  const pull = isOrdinaryTurn ? undefined : running;
   const request = syncRequest(store.replica, pull && peer);
   if (reason === 'removal') {
     const push = nodeRecordDelta(store, out, sessions, peer);
@@ -70,7 +71,7 @@ export function startSync(store: Store, out: Effects, sessions: Sessions, sync: 
   const greeting = seen === null ? nodeRecordDelta(store, out, sessions, node) : null;
   const push = delta === null ? greeting : encodeDelta(delta, encoder);
   const isBrief = reason !== 'round' && seen !== null && pull === undefined;
-  sessions.inRepair[pull?.everything ? 'add' : 'delete'](peer);
+  sessions.lastRequestWasFullSync[pull?.everything ? 'add' : 'delete'](peer);
   out.push({ kind: 'send-sync', peer, url, ask: encodeRequest(request, encoder), push, isBrief });
 }
 
@@ -117,7 +118,7 @@ export function answerRequest(
   const encoded = encodeDelta(delta, codec.encoder(sessions.sha256, decoder.named));
   const reply = withProtocol(encoded, sessions.membership.announcements.own.protocol, protocol);
   // A passive node starts no rounds, so it repairs itself when it is called.
-  const needsRepair = sessions.membership.isPassive && isRepairing(store.replica, peer);
+  const needsRepair = sessions.membership.isPassive && fullSyncWith(store.replica, peer);
   const isBehind = needsRepair || !coversAll(vectorOf(store.replica), request.vector);
   const followUp = isBehind && piggyback === undefined ? 'again' : 'rest';
   const { clockMs, origin } = request;
@@ -154,9 +155,10 @@ export function receiveResponse(
   if (delta.scan !== null && store.snapshot !== store.replica && !store.forgetRows()) {
     return { followUp: 'rest', isDeferred: true, seen: undefined, clockMs: delta.clockMs };
   }
-  const resumesRepair = delta.chain === '' && isRepairing(store.replica, peer);
+  const fullSync = fullSyncWith(store.replica, peer);
+  const resumesFullSync = fullSync !== undefined && fullSync.chain !== delta.chain;
   const result = mergeDelta(store, out, sessions, peer, delta);
-  return { ...result, resumesRepair, protocol: protocolIn(json) };
+  return { ...result, resumesFullSync, protocol: protocolIn(json) };
 }
 
 function pushFor(store: Store, out: Effects, sessions: Sessions, vector: VersionVector): Delta {

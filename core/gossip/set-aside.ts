@@ -39,7 +39,7 @@ export function setAside(store: Store, out: Effects, merger: Merger, key: Record
   const field = row && merger.check.invalidPart(row);
   if (row === undefined || field === undefined) return false;
   const copyKey = { kind: SET_ASIDE, id: dotText(row.dot) };
-  // The last read, so that the caller counts this record once.
+  // Loaded now, because a later cache miss would repeat this step after it was counted.
   store.need([copyKey]);
   // The manifest entry stays, or the record would look deleted. A malformed one would be sent too.
   const entry = replica.manifest.get(keyText(key));

@@ -81,7 +81,7 @@ export interface Commit {
 }
 
 /**
- * `overloaded`: it cannot wait, because too many tasks do already. `unreplicated`: no peer has
+ * `overloaded`: too many tasks are already waiting. `unreplicated`: no peer has
  * stored its write, and the durability is `strict`. `invalid`: peers would reject its write.
  */
 export type RequestFailure = 'overloaded' | 'unreplicated' | 'invalid';

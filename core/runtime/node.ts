@@ -317,7 +317,7 @@ export class Node<A extends App, Command extends Named> {
     }
   }
 
-  /** Returns the write for which nothing was committed, if there is one. */
+  /** Returns the invalid write, if the transaction was refused. */
   #commit(tx: Transaction<A>): InvalidWrite | undefined {
     const persist = this.#state.commit(tx);
     if (persist?.kind === 'invalid') return persist;

@@ -168,8 +168,8 @@ export class State<A extends App> implements Context<A>, Backing<A> {
     for (const record of records) {
       const field = this.#check.invalidPart(record);
       if (field === undefined) continue;
-      // A single node never sets a record aside, so it must be able to revoke one that is invalid.
-      const before = this.gossip === undefined && this.cache.get(record);
+      // A node without peers never sets a record aside, so it must be able to revoke an invalid one.
+      const before = !this.gossip?.membership.members.size && this.cache.get(record);
       if (!before || this.#check.invalidPart(before) === undefined)
         return { kind: 'invalid', key: keyOf(record), field };
     }

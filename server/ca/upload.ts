@@ -1,5 +1,6 @@
 // Checks a file before it is added to a CA, because it is then stored and replicated permanently.
 // Invariant: every PEM block is a certificate, CRL, CSR or chain record, and belongs to that CA.
+// Only the chain record for a new key cannot be verified yet, and is checked for its form.
 // Never here: which of the stored files take effect (succession.ts).
 
 import { CHAIN_LABEL } from '../../core/ca/files.ts';

@@ -53,7 +53,10 @@ export function renewCa(values: OptionValues, context: Context): Promise<ExitCod
     const renewsRoot = values.has('renew-root');
     const proposal = renew(ceremony, session.ca, session.door, { newKey, renewsRoot });
     // The next CRL would have no new entries, so a renewal need not fail because of its size.
-    const lists = proposal.lists.filter((der) => canReplicate({ pem: toPem(CRL_LABEL, der) }));
+    const isPublished = session.later !== undefined && !values.has('output');
+    const lists = proposal.lists.filter((der) => {
+      return !isPublished || canReplicate({ pem: toPem(CRL_LABEL, der) });
+    });
     const installed = await install(session, { ...proposal, lists });
     if (lists.length < proposal.lists.length) {
       context.tell(

@@ -44,7 +44,7 @@ export function watchAuthorities(watched: Watched, first: CaSource): () => void 
         const secret = watched.secret();
         // A key may arrive before the secret that opens it.
         const isRotated = secret.fingerprint !== known.secret.fingerprint && files.length > 0;
-        const isNew = files.length !== known.files.length || isRotated;
+        const isNew = !sameFiles(files, known.files) || isRotated;
         known = { files, secret };
         if (isNew) reopenAuthorities(watched.config(), watched.authorities, known, watched.log);
         const now = issuingIds(watched.authorities, Date.now());
@@ -60,6 +60,13 @@ export function watchAuthorities(watched: Watched, first: CaSource): () => void 
   }, CHECK_MS);
   timer.unref();
   return () => clearInterval(timer);
+}
+
+/** Their number is not enough: an invalid file may be set aside just as a new one arrives. */
+function sameFiles(a: CaFiles, b: CaFiles): boolean {
+  return (
+    a.length === b.length && a.every(({ ca, pem }, at) => ca === b[at]!.ca && pem === b[at]!.pem)
+  );
 }
 
 /** Warns about every CA that is revoked, has expired or expires soon, unless it is retired. */
