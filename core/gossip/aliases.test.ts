@@ -45,6 +45,21 @@ test('a node reaches members that it does not list at the URLs that others use, 
   assert.equal(called(cluster, 'c'), [fullUrl('a'), fullUrl('b')]);
 });
 
+test('a member is also looked for while its syncs succeed in reverse', () => {
+  const cluster = new NamedHosts('a', 'b');
+  cluster.install('c', ['a']);
+  // Syncs to the short name reach it, but only through its own calls.
+  cluster.routes.set(urlOf('b'), () => 'b');
+  const rig = cluster.rig('c');
+  const submit = rig.submit.bind(rig);
+  rig.submit = (input) => {
+    const isReversed = input.kind === 'sync-response' && input.from === 'b';
+    return submit(isReversed ? { ...input, isReversed } : input);
+  };
+  cluster.run(4);
+  assert.is(cluster.status('c').members[1]!.url, fullUrl('b'));
+});
+
 test('an advertised URL that works is preferred to the one that others use', () => {
   const cluster = new NamedHosts('a', 'b');
   cluster.routes.delete(urlOf('b'));

@@ -1,6 +1,6 @@
 // The URLs that this node stays in contact with, which node answers at each, and when to send a
 // handshake to those that are unidentified.
-// Invariant: a handshake is scheduled for exactly the unidentified URLs, until `stop`.
+// Invariant: a handshake is scheduled for exactly the unidentified and the probed URLs, until `stop`.
 
 import { Rounds } from './rounds.ts';
 
@@ -19,6 +19,7 @@ const UNIDENTIFIED: Contact = { node: undefined, failures: 0 };
 export class Contacts {
   readonly handshakes: Rounds;
   #contacts: Map<string, Contact>;
+  #probes: readonly string[] = [];
   #isStopped = false;
 
   constructor(urls: readonly string[], intervalMs: number, seed: number) {
@@ -94,6 +95,12 @@ export class Contacts {
     }
   }
 
+  /** Replaces the URLs that get handshakes although they are not configured. */
+  probe(urls: readonly string[]): void {
+    this.#probes = urls.filter((url) => !this.has(url));
+    this.#plan();
+  }
+
   /** Ends all handshakes, permanently. */
   stop(): void {
     this.#isStopped = true;
@@ -106,6 +113,6 @@ export class Contacts {
   }
 
   #plan(): void {
-    this.handshakes.keep(this.#isStopped ? [] : this.unidentified);
+    this.handshakes.keep(this.#isStopped ? [] : [...this.unidentified, ...this.#probes]);
   }
 }

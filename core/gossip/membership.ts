@@ -83,8 +83,8 @@ export class Membership {
   readonly #removed = new Set<string>();
   /** The last URLs that removed nodes advertised. */
   readonly #retiredUrls = new Set<string>();
-  /** By member, the syncs that have failed since it last answered. */
-  readonly #failures = new Map<string, number>();
+  /** The members that did not answer our latest call. */
+  readonly #sought = new Set<string>();
   readonly #replaced = new Map<string, Replaced>();
   readonly #succession = new Succession();
   #refusals = new Map<string, string>();
@@ -174,17 +174,10 @@ export class Membership {
     return this.#contacts.size === 0 && (this.#isLoaded || !this.#hasDiscovery);
   }
 
-  /**
-   * Where to call a member: at the configured URL where it answers, or is expected. For a member that
-   * is not listed, each failed sync moves on to the next of its URLs.
-   */
+  /** Where to call a member: at the configured URL where it answers, or else its most likely one. */
   urlOf(node: string): string {
-    const identified = this.#contacts.identifiedUrlOf(node);
-    if (identified !== undefined) return identified;
-    const urls = this.urlsOf(node);
-    if (urls.length === 0) return this.#contacts.urlOf(node) ?? '';
-    const failures = this.#contacts.has(urls[0]!) ? 0 : (this.#failures.get(node) ?? 0);
-    return urls[failures % urls.length]!;
+    const contacts = this.#contacts;
+    return contacts.identifiedUrlOf(node) ?? this.urlsOf(node)[0] ?? contacts.urlOf(node) ?? '';
   }
 
   /** Where a member may answer: where it last did, where it advertises, and where others found it. */
@@ -238,6 +231,7 @@ export class Membership {
     else if (id !== this.self.node) this.#observeMember(id, descriptor, replacedBy(record));
     aliases.observe(id, this.#members.has(id) ? fields['aliases'] : undefined);
     if (this.#hasDiscovery) this.configure(this.#configured);
+    if (this.#sought.size > 0) this.#probe();
   }
 
   /** Notes that all `node` records have been observed. */
@@ -263,8 +257,8 @@ export class Membership {
     if (url === undefined) return;
     const expected = this.#expectedAt(url, descriptor);
     if (this.#succession.answered(node, url, expected)) this.#isChanged = true;
-    this.#failures.delete(node);
     this.announcements.aliases.set(node, url === descriptor.url ? undefined : url);
+    if (this.#sought.delete(node)) this.#probe();
   }
 
   /** Notes that a member runs as a new process. Call it before `heard`. */
@@ -289,10 +283,17 @@ export class Membership {
     if (isNews) this.#log(level, 'no KEM key for peer, skipping', fields);
   }
 
-  /** A member does not answer, so check whether another node is at its URL, or try its next one. */
+  /** A member does not answer, so check whether another node is at its URL. */
   doubt(node: string): void {
-    if (this.#members.has(node)) this.#failures.set(node, (this.#failures.get(node) ?? 0) + 1);
     this.#contacts.doubt(node);
+    this.seek(node);
+  }
+
+  /** A call to a member did not get through, so look for it at its other URLs. */
+  seek(node: string): void {
+    if (!this.#members.has(node) || this.#sought.has(node)) return;
+    this.#sought.add(node);
+    this.#probe();
   }
 
   /** Replaces the configured URLs. */
@@ -408,7 +409,7 @@ export class Membership {
 
   #drop(id: string): void {
     this.#members.delete(id);
-    this.#failures.delete(id);
+    if (this.#sought.delete(id)) this.#probe();
     this.#succession.forget(id);
     const issuer = toHex(issuerOf(id));
     if (this.#issuers.get(issuer) === id) this.#issuers.delete(issuer);
@@ -426,6 +427,16 @@ export class Membership {
       return advertised === url || isAlias;
     });
     return expected.map(({ node }) => node).filter((node) => node !== found.node);
+  }
+
+  /** A listed member is expected only at its configured URL, and our former self nowhere. */
+  #probe(): void {
+    const urls = [...this.#sought].flatMap((node) => {
+      const [current, ...others] = this.urlsOf(node);
+      const isFormerSelf = this.#members.get(node)!.url === this.#self.url;
+      return isFormerSelf || this.#contacts.has(current!) ? [] : others;
+    });
+    this.#contacts.probe(urls);
   }
 
   #log(

@@ -120,6 +120,7 @@ export class Peers {
     if (this.#membership.announcements.isDowngrade(peer, protocol))
       out.push({ kind: 'queue', input: { kind: 'retract', peer, protocol } });
     if (followUp !== 'reject') this.#rounds.heard(peer, monoMs, seen);
+    if (isResponse && isReversed) this.#membership.seek(peer);
     if (followUp === 'reject' || followUp === 'lost') {
       if (isResponse) this.failed(peer, monoMs, followUp === 'reject');
       return;

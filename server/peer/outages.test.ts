@@ -44,16 +44,6 @@ test('another reason is said, since the old one would mislead', () => {
   assert.match(lines[1]!, 'timeout');
 });
 
-test('a member that is tried at two URLs in turn is reported once for each', () => {
-  const lines = observed((outages) => {
-    for (let call = 0; call < 9; call++) {
-      outages.failed('n', 'http://n:1', 'no such host');
-      outages.failed('n', 'http://n.test:1', 'refused');
-    }
-  });
-  assert.is(lines.length, 2);
-});
-
 test('another node at the URL of a member is worth a warning only if that member is running', () => {
   const warnings = [false, true].map((isRunning) => {
     return observed((absences) => {

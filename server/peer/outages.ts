@@ -9,8 +9,8 @@ const FAILURES = 5;
 
 interface Outage {
   readonly failures: number;
-  /** The reason in the last warning about each of the member's URLs. */
-  readonly logged: Map<string, string>;
+  /** The reason in the last warning, if there was one. */
+  readonly logged: string | undefined;
   /** The member has called us since its failures began, so it is running. */
   readonly isRunning: boolean;
 }
@@ -24,15 +24,13 @@ export class Outages {
   }
 
   failed(peer: string, url: string, reason: string): void {
-    const before = this.#absent.get(peer) ?? { failures: 0, logged: new Map(), isRunning: false };
+    const before = this.#absent.get(peer) ?? { failures: 0, logged: undefined, isRunning: false };
     const failures = before.failures + 1;
     // A silent member whose URL has passed to another node was rebuilt, and will be replaced.
     const isRebuilt = reason === OTHER_NODE && !before.isRunning;
-    const isNews = failures >= FAILURES && reason !== before.logged.get(url) && !isRebuilt;
-    this.#absent.set(peer, { ...before, failures });
-    if (!isNews) return;
-    before.logged.set(url, reason);
-    this.#notices.say('warn', 'peer is unreachable', url, { reason });
+    const isNews = failures >= FAILURES && reason !== before.logged && !isRebuilt;
+    this.#absent.set(peer, { ...before, failures, logged: isNews ? reason : before.logged });
+    if (isNews) this.#notices.say('warn', 'peer is unreachable', url, { reason });
   }
 
   /** Notes an authenticated request from a member. */
@@ -44,7 +42,7 @@ export class Outages {
   answered(peer: string, url: string): void {
     const logged = this.#absent.get(peer)?.logged;
     this.#absent.delete(peer);
-    if (logged?.size) this.#notices.say('info', 'peer is reachable again', url);
+    if (logged !== undefined) this.#notices.say('info', 'peer is reachable again', url);
   }
 
   /** Forgets peers that are not in `members`. */
