@@ -19,8 +19,8 @@ export interface PeerStatus {
   /** Its current origin, which changes when it restarts. */
   readonly origin?: string | undefined;
   /** Whether our last sync with it, and its last sync with us, had to be reversed. */
-  readonly isOursReversed?: boolean | undefined;
-  readonly isTheirsReversed?: boolean | undefined;
+  readonly isOutgoingReversed?: boolean | undefined;
+  readonly isIncomingReversed?: boolean | undefined;
 }
 
 /** The calls that fail on a one-way link: this node's to the peer, or the peer's to this node. */
@@ -64,16 +64,16 @@ export class Peers {
 
   /** Whether our own calls get through. If they do not, syncs may still work in reverse. */
   canCall(peer: string): boolean {
-    return this.#rounds.isAnswering(peer) && !this.statusOf(peer).isOursReversed;
+    return this.#rounds.isAnswering(peer) && !this.statusOf(peer).isOutgoingReversed;
   }
 
   /** The direction in which calls fail while those in the other direction work. */
   blocked(peer: string, monoMs: number): Blocked | undefined {
-    const { isOursReversed, isTheirsReversed } = this.statusOf(peer);
+    const { isOutgoingReversed, isIncomingReversed } = this.statusOf(peer);
     if (!this.#rounds.isAnswering(peer))
       return this.#rounds.onlyCallsUs(peer, monoMs) ? 'outgoing' : undefined;
-    if (isOursReversed) return 'outgoing';
-    return isTheirsReversed ? 'incoming' : undefined;
+    if (isOutgoingReversed) return 'outgoing';
+    return isIncomingReversed ? 'incoming' : undefined;
   }
 
   /** Whether a member can be expected to answer a call of the application. */
@@ -141,8 +141,8 @@ export class Peers {
         calledMonoMs: isResponse && !isReversed ? monoMs : before.calledMonoMs,
         agrees: agrees ?? before.agrees,
         origin: origin ?? before.origin,
-        isOursReversed: isResponse ? isReversed : before.isOursReversed,
-        isTheirsReversed: isResponse ? before.isTheirsReversed : isReversed,
+        isOutgoingReversed: isResponse ? isReversed : before.isOutgoingReversed,
+        isIncomingReversed: isResponse ? before.isIncomingReversed : isReversed,
       });
     }
     // Even a passive node does this, so that it gets what does not fit into one push, and finds out

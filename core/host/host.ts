@@ -9,7 +9,7 @@ import type { IssueAnswer } from '../contract/issuance.ts';
 import type { ValidationResult } from '../contract/validation.ts';
 import { unreachable } from '../lib/assert.ts';
 import { InFlight } from '../lib/in-flight.ts';
-import { isJsonObject, type Json } from '../lib/json.ts';
+import type { Json } from '../lib/json.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { Command, Input, ResultOf } from '../modules.ts';
 import type { Failed } from '../runtime/commit-log.ts';
@@ -21,7 +21,7 @@ import { type StorageOperation, StorageWatchdog } from '../runtime/storage-watch
 import { inputOf, type PeerRequest } from './peer-calls.ts';
 import type { HostPorts, Unavailable } from './ports.ts';
 import { ReversePoller } from './reverse-poller.ts';
-import { ReverseSync, type SyncCall } from './reverse-sync.ts';
+import { isReversePoll, ReverseSync, type SyncCall } from './reverse-sync.ts';
 
 /** Receives undefined if the node stopped or stalled before it could respond. */
 export type Answered<T = WebResponse> = (answer: T | undefined) => void;
@@ -128,8 +128,7 @@ export class Host {
       return;
     }
     const { from, ask, push } = request;
-    if (isJsonObject(ask) && 'reverse' in ask)
-      this.#reverse.poll(from, ask['reverse'], push, ended);
+    if (isReversePoll(ask)) this.#reverse.poll(from, ask['reverse'], push, ended);
     else
       this.#exchange(request, (outcome) => {
         if (typeof outcome === 'string') ended(outcome);

@@ -81,6 +81,19 @@ test('a peer that is back after an outage is called directly, and told to stop p
   assert.equal([reply, a.results[1]], [{ reverse: false }, [{ answer: 'page' }, false]]);
 });
 
+test('a peer that crashes again just after its return fails the next sync at once', () => {
+  const a = caller();
+  a.send('first');
+  a.direct.pop()!(REFUSED);
+  a.poll();
+  a.send('second');
+  a.direct.pop()!({ answer: 'page' });
+  a.poll();
+  a.send('third');
+  a.direct.pop()!(REFUSED);
+  assert.equal(a.results[2], [REFUSED, false]);
+});
+
 test('a sync is offered to every poll until one brings its response', () => {
   const { a, reply } = blocked();
   assert.equal([reply['ask'], a.poll()], ['second', reply]);

@@ -14,7 +14,7 @@
 
 import type { EffectOf } from '../contract/effect.ts';
 import { protocolIn } from '../gossip/protocol.ts';
-import { isJsonObject, type Json } from '../lib/json.ts';
+import { isJsonObject, type Json, type JsonObject } from '../lib/json.ts';
 import { LIMITS } from '../lib/limits.ts';
 import { type Ended, Exchanges } from '../runtime/exchanges.ts';
 import type { CallOutcome } from './peer-calls.ts';
@@ -39,11 +39,13 @@ interface Link {
   /** The latest sync, and the latest one that was sent directly. */
   sync?: Sync;
   direct?: Sync;
+  /** The latest poll since a direct call last succeeded. */
   polledMonoMs: number;
   /** The polls that wait for a sync. */
   readonly held: Set<number>;
 }
 
+const NEVER = Number.NEGATIVE_INFINITY;
 const NO_RESPONSE = { why: 'lost', reason: 'no response to a reverse sync' } as const;
 
 export class ReverseSync {
@@ -69,8 +71,10 @@ export class ReverseSync {
     link.direct = sync;
     this.#ports.call(call, (outcome) => {
       const mayReverse = !('answer' in outcome) && this.#isPolled(link);
-      if ('answer' in outcome) link.state = 'open';
-      else if (link.direct === sync) link.state = mayReverse ? 'blocked' : 'failed';
+      if ('answer' in outcome) {
+        link.state = 'open';
+        link.polledMonoMs = NEVER;
+      } else if (link.direct === sync) link.state = mayReverse ? 'blocked' : 'failed';
       if (mayReverse && link.sync === sync) this.#offer(link, sync);
       else this.#end(sync, outcome, false);
     });
@@ -88,13 +92,14 @@ export class ReverseSync {
   poll(peer: string, id: Json | undefined, page: Json | null, ended: Ended<Reply>): void {
     const link = this.#linkTo(peer);
     const { sync } = link;
-    link.polledMonoMs = this.#monoMs;
     if (sync?.offer !== undefined && sync.offer.id === id && page !== null)
       this.#offers.end(sync.offer.exchange, { answer: page });
     if (this.#hangs(link)) {
       link.state = 'blocked';
       this.#offer(link, link.sync!);
     }
+    // On an open link this poll is the last, so nothing may be left for the next one.
+    if (link.state !== 'open') link.polledMonoMs = this.#monoMs;
     // A sync is offered to every poll until it is answered, because a poll's response may be lost.
     if (link.state === 'open' || isOffered(link.sync)) {
       ended(replyTo(link));
@@ -124,10 +129,8 @@ export class ReverseSync {
   }
 
   #linkTo(peer: string): Link {
-    if (!this.#links.has(peer)) {
-      const polledMonoMs = Number.NEGATIVE_INFINITY;
-      this.#links.set(peer, { state: 'open', polledMonoMs, held: new Set() });
-    }
+    if (!this.#links.has(peer))
+      this.#links.set(peer, { state: 'open', polledMonoMs: NEVER, held: new Set() });
     return this.#links.get(peer)!;
   }
 
@@ -160,6 +163,11 @@ export class ReverseSync {
     if (sync.offer !== undefined) this.#offers.end(sync.offer.exchange, 'stopped');
     sync.done(outcome, isReversed);
   }
+}
+
+/** Whether a sync request is really a poll (reverse-poller.ts). */
+export function isReversePoll(ask: Json): ask is JsonObject {
+  return isJsonObject(ask) && 'reverse' in ask;
 }
 
 function isOffered(sync: Sync | undefined): sync is Sync & Required<Pick<Sync, 'offer'>> {

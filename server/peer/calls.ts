@@ -6,6 +6,7 @@ import type { EffectOf, Relayed } from '../../core/contract/effect.ts';
 import type { Unanswered } from '../../core/contract/input.ts';
 import { LIMITS } from '../../core/contract/limits.ts';
 import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
+import { isReversePoll } from '../../core/host/reverse-sync.ts';
 import type { Json } from '../../core/lib/json.ts';
 import {
   BOOT_HEADER,
@@ -112,7 +113,8 @@ export class Calls implements PeerPort {
     push,
     isBrief,
   }: EffectOf<'send-sync'>): Promise<Json> => {
-    this.#asks.set(peer, ask);
+    // A repeated poll would be held, while a client waits.
+    if (!isReversePoll(ask)) this.#asks.set(peer, ask);
     const { fromMs, untilMs } = this.#fastTimes.get(peer) ?? { fromMs: 0, untilMs: 0 };
     let nextFromMs = fromMs;
     if (isBrief && performance.now() >= fromMs && performance.now() < untilMs) {
