@@ -146,9 +146,7 @@ spec:
             httpGet:
               path: /readyz
               port: lists
-            periodSeconds: 2
-            timeoutSeconds: 2
-            failureThreshold: 2
+            periodSeconds: 5
           livenessProbe:
             httpGet:
               path: /healthz

@@ -37,8 +37,6 @@ import { withStartPage } from './welcome/start-page.ts';
 
 /** How long requests in flight may take once their listener has closed. */
 const DRAIN_MS = 5_000;
-/** A finalize request also waits for its certificate. */
-const ACME_DRAIN_MS = DRAIN_MS + LIMITS.finalizeWaitMs;
 
 type Routes = ReturnType<typeof withLog>;
 
@@ -98,7 +96,12 @@ export class NodeListeners {
   async close(): Promise<void> {
     const { engine, log } = this.#node;
     const { acme, ca, admin, gossip } = this.servers;
-    await Promise.all([engine.leave(), drain(acme, ACME_DRAIN_MS), drain(ca, DRAIN_MS)]);
+    // A finalize request also waits for its certificate.
+    await Promise.all([
+      engine.leave(),
+      drain(acme, DRAIN_MS, LIMITS.finalizeWaitMs),
+      drain(ca, DRAIN_MS),
+    ]);
     for (const peer of await engine.leave()) {
       log.warn('gossip', "peer may be missing this node's latest writes", { peer });
     }

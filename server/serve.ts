@@ -62,6 +62,7 @@ async function run(node: ServerNode, signals: Signals): Promise<void> {
       node.serviceManager.ready();
     });
     await tasks.start();
+    node.engine.announceStart();
     await listenUntilStopped(node, listeners, signals);
   } finally {
     // Also after a failed start: anything left open would keep the process alive.
@@ -108,7 +109,8 @@ async function listenUntilStopped(
 /** Gives up on a shutdown that hangs. As in a crash, nothing that was acknowledged is lost. */
 function limitShutdown({ engine, log }: ServerNode, signal: string): void {
   const giveUp = (): void => {
-    log.warn('node', 'cannot shut down cleanly because storage is not responding; exiting');
+    const cause = engine.isStalled ? 'storage is not responding' : 'it takes too long';
+    log.warn('node', `cannot shut down cleanly because ${cause}; exiting`);
     terminate(signal);
   };
   setTimeout(giveUp, engine.isStalled ? 0 : SHUTDOWN_MS).unref();

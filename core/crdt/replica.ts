@@ -243,9 +243,11 @@ export function dropPull(state: ReplicaState, peer: string): ReplicaState {
   if (!state.pulls.has(peer)) return state;
   const pulls = new Map(state.pulls);
   const { paused } = pulls.get(peer)!;
-  if (paused === undefined) pulls.delete(peer);
-  else pulls.set(peer, paused);
-  return { ...state, pulls };
+  pulls.delete(peer);
+  const ended = { ...state, pulls };
+  if (paused === undefined) return ended;
+  const scan = reconciler(ended) === undefined ? newScan(EMPTY_VECTOR) : null;
+  return withNewPull(ended, peer, { ...paused, scan });
 }
 
 /** Marks a peer as unresponsive, so that a key scan with it no longer blocks other peers. */
@@ -298,15 +300,7 @@ export function withScan(
 export function pullEverything(before: ReplicaState, peer: string): ReplicaState {
   const state = waitTurn(before, peer, true);
   if (reconciler(state) !== undefined) return state;
-  const chains = state.chains + 1;
-  const scan = newScan(EMPTY_VECTOR);
-  const pull: Pull = {
-    cursor: null,
-    chain: `${state.boot}.${chains}`,
-    everything: true,
-    scan,
-  };
-  return { ...state, chains, pulls: new Map(state.pulls).set(peer, pull) };
+  return withNewPull(state, peer, { cursor: null, everything: true, scan: newScan(EMPTY_VECTOR) });
 }
 
 /** The full sync from this peer, if one is running or paused. */
@@ -316,15 +310,19 @@ export function fullSyncWith({ pulls }: ReplicaState, peer: string): Pull | unde
 }
 
 /**
- * Puts an ordinary pull in front of the running full sync. Its key scan is abandoned, because it
- * cannot hold up other peers' records meanwhile.
+ * Puts an ordinary pull in front of the running full sync. Its key scan starts over when it resumes,
+ * because other peers' records are not held up meanwhile.
  */
 export function pauseFullSync(state: ReplicaState, peer: string): ReplicaState {
-  const paused = { ...state.pulls.get(peer)!, scan: null };
+  const paused = state.pulls.get(peer);
+  return withNewPull(state, peer, { cursor: null, everything: false, scan: null, paused });
+}
+
+/** Sets the pull from a peer, under a new chain ID. */
+function withNewPull(state: ReplicaState, peer: string, pull: Omit<Pull, 'chain'>): ReplicaState {
   const chains = state.chains + 1;
   const chain = `${state.boot}.${chains}`;
-  const pull: Pull = { cursor: null, chain, everything: false, scan: null, paused };
-  return { ...state, chains, pulls: new Map(state.pulls).set(peer, pull) };
+  return { ...state, chains, pulls: new Map(state.pulls).set(peer, { ...pull, chain }) };
 }
 
 /** A key scan that starts at this GC watermark of the peer. */

@@ -84,7 +84,7 @@ export class Membership {
   /** The last URLs that removed nodes advertised. */
   readonly #retiredUrls = new Set<string>();
   /** The members that did not answer our latest call. */
-  readonly #sought = new Set<string>();
+  readonly #unreachable = new Set<string>();
   readonly #replaced = new Map<string, Replaced>();
   readonly #succession = new Succession();
   #refusals = new Map<string, string>();
@@ -231,7 +231,7 @@ export class Membership {
     else if (id !== this.self.node) this.#observeMember(id, descriptor, replacedBy(record));
     aliases.observe(id, this.#members.has(id) ? fields['aliases'] : undefined);
     if (this.#hasDiscovery) this.configure(this.#configured);
-    if (this.#sought.size > 0) this.#probe();
+    if (this.#unreachable.size > 0) this.#probe();
   }
 
   /** Notes that all `node` records have been observed. */
@@ -258,7 +258,7 @@ export class Membership {
     const expected = this.#expectedAt(url, descriptor);
     if (this.#succession.answered(node, url, expected)) this.#isChanged = true;
     this.announcements.aliases.set(node, url === descriptor.url ? undefined : url);
-    if (this.#sought.delete(node)) this.#probe();
+    if (this.#unreachable.delete(node)) this.#probe();
   }
 
   /** Notes that a member runs as a new process. Call it before `heard`. */
@@ -286,13 +286,13 @@ export class Membership {
   /** A member does not answer, so check whether another node is at its URL. */
   doubt(node: string): void {
     this.#contacts.doubt(node);
-    this.seek(node);
+    this.probeOtherUrls(node);
   }
 
   /** A call to a member did not get through, so look for it at its other URLs. */
-  seek(node: string): void {
-    if (!this.#members.has(node) || this.#sought.has(node)) return;
-    this.#sought.add(node);
+  probeOtherUrls(node: string): void {
+    if (!this.#members.has(node) || this.#unreachable.has(node)) return;
+    this.#unreachable.add(node);
     this.#probe();
   }
 
@@ -409,7 +409,7 @@ export class Membership {
 
   #drop(id: string): void {
     this.#members.delete(id);
-    if (this.#sought.delete(id)) this.#probe();
+    if (this.#unreachable.delete(id)) this.#probe();
     this.#succession.forget(id);
     const issuer = toHex(issuerOf(id));
     if (this.#issuers.get(issuer) === id) this.#issuers.delete(issuer);
@@ -431,7 +431,7 @@ export class Membership {
 
   /** A listed member is expected only at its configured URL, and our former self nowhere. */
   #probe(): void {
-    const urls = [...this.#sought].flatMap((node) => {
+    const urls = [...this.#unreachable].flatMap((node) => {
       const [current, ...others] = this.urlsOf(node);
       const isFormerSelf = this.#members.get(node)!.url === this.#self.url;
       return isFormerSelf || this.#contacts.has(current!) ? [] : others;

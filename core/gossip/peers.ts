@@ -120,7 +120,7 @@ export class Peers {
     if (this.#membership.announcements.isDowngrade(peer, protocol))
       out.push({ kind: 'queue', input: { kind: 'retract', peer, protocol } });
     if (followUp !== 'reject') this.#rounds.heard(peer, monoMs, seen);
-    if (isResponse && isReversed) this.#membership.seek(peer);
+    if (isResponse && isReversed) this.#membership.probeOtherUrls(peer);
     if (followUp === 'reject' || followUp === 'lost') {
       if (isResponse) this.failed(peer, monoMs, followUp === 'reject');
       return;
@@ -147,7 +147,7 @@ export class Peers {
     }
     // Even a passive node does this, so that it gets what does not fit into one push, and finds out
     // that a peer answers again.
-    const hasMore = followUp === 'again' || result.resumesFullSync;
+    const hasMore = followUp === 'again' || (result.resumesFullSync && !result.isDeferred);
     const isDue = hasMore || isStale || !this.#rounds.isAnswering(peer);
     if (isDue && this.#rounds.ask(peer, monoMs)) this.sync(peer, out);
   }

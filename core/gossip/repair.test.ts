@@ -67,7 +67,9 @@ test('a burst of writes that needs several deltas goes ahead of the full sync', 
   const ids = Array.from({ length: 3 * PAGE.records }, (_, at) => `burst-${at}`);
   cluster.rig('a').administer({ kind: 'note-notices', ids, what: 'told', atMs: 1 });
   for (let hops = 0; hops < 14; hops++) cluster.hop(ONE_WAY_MS);
-  assert.ok(repairs(cluster, 'b'));
+  const { replica } = cluster.rig('b').node.context;
+  assert.ok(replica.pulls.get('a')?.everything, 'it has resumed');
+  assert.ok(replica.pulls.get('a')?.scan, 'with a key scan, or it would miss deletions');
   writeThroughRepair(cluster);
   assert.equal(new Set(outcomes(cluster, 'a')), new Set(['replicated']));
   assert.ok(cluster.rig('b').record('notice', 'notice-99'));

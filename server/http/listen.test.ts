@@ -110,4 +110,26 @@ test('a client that goes on asking while the server drains is told to close', as
   assert.ok(performance.now() - startedMs < GRACE_MS / 2, 'it did not wait for the grace to end');
 });
 
+test('only a response under way extends the grace period, not a silent connection', async () => {
+  const server = createServer((_, reply) => {
+    setTimeout(() => reply.end('done'), 200);
+  });
+  const port = Number((await listen(server, '127.0.0.1:0', 'listen_addr')).split(':')[1]);
+  const [silent, busy] = [connect(port, '127.0.0.1'), connect(port, '127.0.0.1')];
+  let answer = '';
+  busy.on('data', (chunk: Buffer) => {
+    answer += chunk.toString();
+  });
+  const closed = [silent, busy].map((each) => new Promise((done) => each.once('close', done)));
+  await new Promise((resolve) => {
+    server.once('request', resolve);
+    busy.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n');
+  });
+  const startedMs = performance.now();
+  await drain(server, 0, GRACE_MS);
+  await Promise.all(closed);
+  assert.match(answer, /done/);
+  assert.ok(performance.now() - startedMs < GRACE_MS / 2, 'it did not wait for the extension');
+});
+
 test.run();

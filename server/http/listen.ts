@@ -53,15 +53,19 @@ export async function listen(
 
 /**
  * Stops accepting connections, lets in-flight requests finish, and closes the rest after `graceMs`.
- * Keep-alive connections are closed after their next response.
+ * While a response is under way, it waits up to `responseMs` longer. Keep-alive connections are
+ * closed after their next response.
  */
-export function drain(server: Server, graceMs: number): Promise<void> {
+export function drain(server: Server, graceMs: number, responseMs = 0): Promise<void> {
   return new Promise((resolve) => {
-    const timer = setTimeout(() => server.closeAllConnections(), graceMs);
-    const sweeper = setInterval(() => server.closeIdleConnections(), IDLE_CHECK_MS);
+    const endMs = performance.now() + graceMs;
+    const sweeper = setInterval(() => {
+      const extraMs = underWay.get(server)?.size ? responseMs : 0;
+      if (performance.now() >= endMs + extraMs) server.closeAllConnections();
+      else server.closeIdleConnections();
+    }, IDLE_CHECK_MS);
     endKeepAlive(server);
     server.close(() => {
-      clearTimeout(timer);
       clearInterval(sweeper);
       resolve();
     });

@@ -41,12 +41,16 @@ export class AuditFile implements AuditSink {
   /** Gives up on a write that hangs, because operators' requests wait for it. */
   async take(lines: readonly PlacedLine[]): Promise<boolean> {
     if (this.#isWriting) return false;
-    const texts = lines.map(({ text }) => text).filter((text) => !this.#writtenLate.delete(text));
+    const texts = lines.map(({ text }) => text).filter((text) => !this.#writtenLate.has(text));
     const written = this.#write(texts);
     const inTime = await Promise.race([
       written,
       sleep(this.#deadlineMs, undefined, { ref: false }),
     ]);
+    if (inTime) {
+      this.#isBroken = false;
+      for (const { text } of lines) this.#writtenLate.delete(text);
+    }
     if (inTime !== undefined) return inTime;
     this.#report(`a write has not finished in ${this.#deadlineMs / 1000} s`);
     void written.then((isWritten) => {
@@ -67,7 +71,6 @@ export class AuditFile implements AuditSink {
       const start = this.#mayBeCut && (await endsInLine(this.#file)) ? '\n' : '';
       await append(this.#file, start + texts.map((text) => `${text}\n`).join(''));
       this.#mayBeCut = false;
-      this.#isBroken = false;
       return true;
     } catch (error) {
       this.#report(accountOf(error));

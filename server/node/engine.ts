@@ -130,6 +130,8 @@ export class Engine {
   readonly #options: EngineOptions;
   #policy: Policy;
   #running: Running | undefined;
+  /** The listeners have opened ahead of the rest of the server, and must not serve yet. */
+  #isStarting = false;
   #isStopping = false;
   readonly #closed = new AbortController();
   /** Attempts to reopen the database, since the node last ran stably. */
@@ -166,7 +168,7 @@ export class Engine {
   /** Handles a request, or fails it immediately if the node cannot serve. */
   readonly answer: Answerer = (web, answered) => {
     const driver = this.#running?.driver;
-    if (driver !== undefined && this.#clockFault === undefined)
+    if (driver !== undefined && this.#clockFault === undefined && !this.#isStarting)
       return driver.request(web, answered);
     answered(undefined);
     return () => {};
@@ -185,6 +187,7 @@ export class Engine {
   /** Undefined when the node is ready, else why it is not. */
   get fault(): string | undefined {
     if (this.#usable === undefined) return this.#fault;
+    if (this.#isStarting) return 'starting';
     if (this.#isStopping) return 'stopping';
     return this.#clockFault ?? this.#usable.node.unready ?? this.#tokens.outage?.fault;
   }
@@ -284,6 +287,11 @@ export class Engine {
     this.#running?.driver.submit({ kind: 'configure', policy: current, peers });
   }
 
+  /** Lets the node serve after a start that had to wait. */
+  announceStart(): void {
+    this.#isStarting = false;
+  }
+
   /** Reports the node as not ready, although it still serves. */
   announceStop(): void {
     this.#isStopping = true;
@@ -363,6 +371,7 @@ export class Engine {
     await saveStartBudget(store, waiting);
     this.#fault = 'restarted too often; waiting to start';
     this.#reason = `the wait ends at ${new Date(started.atMs).toISOString()}`;
+    this.#isStarting ||= beforeWait !== undefined;
     await beforeWait?.();
     log.warn('node', 'this node has restarted too often; waiting before it starts', {
       secs: Math.ceil(waitMs / 1000),

@@ -1,5 +1,5 @@
 // Keeps a cluster node's start budget (core/gossip/start-budget.ts) in its database.
-// Invariant: a damaged entry counts as an empty budget, which costs one wait.
+// Invariant: a damaged entry counts as an empty budget, so the node waits and loses its free starts.
 
 import type { StartBudget } from '../../core/gossip/start-budget.ts';
 import type { Store } from '../../io/store/store.ts';
