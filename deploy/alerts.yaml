@@ -65,7 +65,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.instance }} cannot reach node {{ $labels.peer }}'
-          description: 'Run `akamu cluster status`. If the node is permanently gone, remove it with `akamu node remove`.'
+          description: 'Run `akamu cluster status`. If the node is running, check for a firewall between the two. If it is permanently gone, remove it with `akamu node remove`.'
       - alert: AkamuWritesUnreplicated
         expr: 'rate(akamu_gossip_acknowledgements_total{outcome!="replicated"}[10m]) > 0'
         for: 15m

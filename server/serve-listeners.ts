@@ -182,6 +182,7 @@ function serverSide(node: ServerNode): ServerSide {
   const { live, audit, reader, statistics, authorities, store, issuanceLog, log } = node;
   const config = () => live.current;
   return {
+    fault: () => node.engine.fault,
     config,
     audit,
     reader,

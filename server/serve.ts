@@ -9,7 +9,7 @@ import { thisMachine } from './host/machine.ts';
 import { type Signals, sleepUntilSignal, terminate } from './host/signals.ts';
 import { requireFree } from './http/listeners.ts';
 import { watchShortage } from './http/shortage.ts';
-import { awaitStore, logSqliteDriver } from './node/store.ts';
+import { awaitStore, logSqliteDriver, warnIfStartHangs } from './node/store.ts';
 import { NodeListeners } from './serve-listeners.ts';
 import { ServerNode } from './serve-node.ts';
 import { BackgroundTasks } from './serve-tasks.ts';
@@ -41,26 +41,30 @@ export async function serve(
   await requireFree(config);
   // The database opens first: it says which CAs exist, and so whether keys may be generated.
   const store = await awaitStore(config.database, log);
+  const cancelWarning = warnIfStartHangs(log);
   try {
     logSqliteDriver(store, log);
-    await run(await ServerNode.open({ config, readConfig, store, log }), signals);
+    await run(await ServerNode.open({ config, readConfig, store, log }), signals, cancelWarning);
     log.info('node', 'stopped');
   } finally {
+    cancelWarning();
     await store.close().catch(() => {});
   }
 }
 
-async function run(node: ServerNode, signals: Signals): Promise<void> {
+async function run(node: ServerNode, signals: Signals, cancelWarning: () => void): Promise<void> {
   const listeners = new NodeListeners(node);
   const tasks = new BackgroundTasks(node);
   const stopWatchingShortage = watchShortage(Object.values(listeners.servers), node.log);
   try {
     await node.start(async () => {
+      cancelWarning();
       // Otherwise a liveness probe or a start timeout would kill the process while it waits.
       await listeners.open();
       signals.onHangUp = () => void node.reload();
       node.serviceManager.ready();
     });
+    cancelWarning();
     await tasks.start();
     node.engine.announceStart();
     await listenUntilStopped(node, listeners, signals);

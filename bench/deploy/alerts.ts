@@ -83,7 +83,7 @@ export const ALERTS: readonly Alert[] = [
     for: '10m',
     severity: 'warning',
     summary: '{{ $labels.instance }} cannot reach node {{ $labels.peer }}',
-    fix: 'Run `akamu cluster status`. If the node is permanently gone, remove it with `akamu node remove`.',
+    fix: 'Run `akamu cluster status`. If the node is running, check for a firewall between the two. If it is permanently gone, remove it with `akamu node remove`.',
   },
   {
     alert: 'AkamuWritesUnreplicated',

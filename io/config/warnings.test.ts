@@ -21,6 +21,7 @@ const DOUBTFUL: readonly (readonly [text: string, warning: RegExp])[] = [
   ['base_url = "https://ca.test"\nlisten_addr = "0.0.0.0:8443"\n', /^1:12 .*port 443, but.*8443 →/],
   ['listen_addr = "127.0.0.1:9443"\n', /^1:15 .*port 8443, but.* set base_url = "https:.*:9443"/],
   ['[[mtc.cosigners]]\nurl = "https://c"\n', /^2:7 this cosigner is ignored/],
+  ['[debug]\nunlimited_starts = true\n', /^2:20 unlimited_starts is on/],
   ['[mtc]\nlandmark_interval_secs = 60\n', /^2:26 .*this log has no landmarks/],
   [
     '[mtc.signing_key]\nkey_file = "k"\nkey_type = "ed25519"\n',

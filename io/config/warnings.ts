@@ -30,6 +30,7 @@ const WARNINGS: readonly ((config: Config) => readonly Violation[])[] = [
   logWarnings,
   profileWarnings,
   openCaWarnings,
+  startLimit,
 ];
 
 /** The warnings in file order. Reads the CA certificates that exist. */
@@ -186,6 +187,13 @@ function networks({ server }: Config): readonly Violation[] {
           },
         ],
   );
+}
+
+function startLimit({ debug }: Config): readonly Violation[] {
+  if (!debug.unlimitedStarts) return [];
+  const message = 'unlimited_starts is on, so a crash loop can stop replication in the cluster';
+  const fix = 'remove it once the node has started, unless this is a test cluster';
+  return [{ paths: [['debug', 'unlimited_starts']], message, fix }];
 }
 
 /** If a proxy terminates TLS, it decides which URLs reach which listener. */

@@ -24,7 +24,7 @@ export const CA_ROUTES: readonly Route[] = [
       },
     },
     run: async ({ node, server, params: { ca }, query }) => {
-      if (!server.authorities.has(ca)) return unknownCa(server);
+      if (!server.authorities.has(ca)) return unknownCa(ca, server);
       return node.command({ kind: 'ca-files', ca, ...query });
     },
   }),
@@ -52,7 +52,7 @@ export const CA_ROUTES: readonly Route[] = [
     },
     run: async ({ node, server, params: { ca }, body }) => {
       const authority = server.authorities.get(ca);
-      if (authority === undefined) return unknownCa(server);
+      if (authority === undefined) return unknownCa(ca, server);
       const stored = (await readCaFiles(node.records)).filter((file) => file.ca === ca);
       const error = uploadError(body, authority, stored, server.secret());
       if (error === undefined) return node.command({ kind: 'add-ca-file', ca, ...body });
@@ -62,7 +62,7 @@ export const CA_ROUTES: readonly Route[] = [
   }),
 ];
 
-function unknownCa({ authorities }: ServerSide): Refusal {
+function unknownCa(id: string, { authorities }: ServerSide): Refusal {
   const ids = [...authorities.keys()].join(', ');
-  return refusal('not_found', 'CA not found', `use one of these CA IDs: ${ids}`);
+  return refusal('not_found', `CA not found: ${id}`, `use one of these CA IDs: ${ids}`);
 }

@@ -6,12 +6,11 @@ import type { NodeDescriptor } from '../../core/gossip/descriptor.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { ValueOf } from '../../core/modules.ts';
 import { done, refusal } from '../../core/runtime/result.ts';
-import type { GossipConfig } from '../../io/config/index.ts';
 import { readDescriptor } from '../../io/identity/descriptor.ts';
 import { NODE_ID } from '../../io/identity/node-id.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import { OWN_URL } from '../peer/contact-errors.ts';
-import { type Route, route } from './route.ts';
+import { type Route, route, type ServerSide } from './route.ts';
 import { CLUSTER_STATUS, MEMBERSHIP, NODE_IDENTITY, SECRET_STATUS } from './schemas/cluster.ts';
 import { Mistake } from './shape.ts';
 import { isSyncOverdue } from './sync-overdue.ts';
@@ -33,7 +32,7 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     run: async ({ node: { command, cluster }, server }) => {
       const answer = await command({ kind: 'status' });
       return answer?.ok && cluster
-        ? done(withReasons(answer.value, cluster.calls, server.config().gossip))
+        ? done(withReasons(answer.value, cluster.calls, server))
         : answer;
     },
   }),
@@ -159,8 +158,9 @@ async function isThere({ command, cluster }: OperatorSide, node: string): Promis
 function withReasons(
   status: ValueOf<'status'>,
   { skewSecs, fault, reasons }: NonNullable<OperatorSide['cluster']>['calls'],
-  gossip: GossipConfig | undefined,
+  server: ServerSide,
 ): object {
+  const { gossip } = server.config();
   const members = status.members.map((member) => {
     const syncOverdue =
       gossip !== undefined && isSyncOverdue(member.lastExchangeMs, status.members.length, gossip);
@@ -171,6 +171,7 @@ function withReasons(
   const own = reasons.get(status.url) === OWN_URL ? [status.url] : [];
   const urls = [...own, ...status.strangers, ...away.map(({ url }) => url)];
   const known = urls.flatMap((url) => (reasons.has(url) ? [[url, reasons.get(url)]] : []));
-  const readiness = fault === undefined ? {} : { ready: false, reason: fault };
+  const reason = fault ?? server.fault();
+  const readiness = reason === undefined ? {} : { ready: false, reason };
   return { ...status, ...readiness, members, reasons: Object.fromEntries(known) };
 }

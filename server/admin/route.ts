@@ -61,6 +61,8 @@ export interface ServerSide {
   /** Reloads the config file at an operator's request. */
   readonly reload: (by: string) => Reloaded;
   readonly audit: Pick<AuditLog, 'report' | 'settled'>;
+  /** Why the node is not ready, as /readyz tells any caller. */
+  readonly fault: () => string | undefined;
   /** The active configuration. */
   readonly config: () => Config;
   /** Reads the node's database directly, bypassing the core. */
@@ -132,7 +134,7 @@ const USE_CLI = 'run akamu on this host as a user who can read cluster-secret.pe
 export const NEEDS_CREDENTIALS = refusal(
   'credentials_required',
   'this request always requires authentication',
-  USE_CLI,
+  `send an administrator's token, or ${USE_CLI}`,
 );
 const JOINING = refusal(
   'unavailable',

@@ -7,7 +7,8 @@ import type { Gate } from '../../core/gossip/gates.ts';
 import type { Blocked } from '../../core/gossip/peers.ts';
 import type { Drift } from '../../core/gossip/settings-drift.ts';
 import type { Config } from '../../io/config/index.ts';
-import { DRIFT_FIX, oneWayText } from '../console/cluster-health.ts';
+import { DRIFT_FIX } from '../console/cluster-health.ts';
+import { ONE_WAY_FIX, oneWayText } from '../peer/one-way-links.ts';
 import { AdminFailure, askAdmin } from './admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from './command.ts';
 import { columns, definitions, type Paint, painter } from './layout.ts';
@@ -57,7 +58,6 @@ interface MemberStatus {
 type Row = readonly [name: string, text: string];
 
 const WATCH_MS = 2_000;
-const ONE_WAY_FIX = 'check the peer URLs, and open the gossip port in both directions';
 const REACHABLE = new Map<boolean | null, string>([
   [true, 'yes'],
   [false, 'no'],

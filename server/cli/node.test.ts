@@ -48,6 +48,18 @@ test('whether a node is ready is said by itself, with the reason when it is not'
   assert.match(err, 'start it with akamu serve');
 });
 
+test('akamu ready prints each detail on a line of its own', async () => {
+  const peer = `http://127.0.0.1:${await freeStablePort()}`;
+  const member = await Member.start({ directory, name: 'a', gossip: { peers: [peer] } });
+  try {
+    await member.logged(/no KEM key for peer/);
+    const { err } = await akamu({ name: 'a', port: member.port }, 'ready');
+    assert.match(err, `first sync with a peer\n  ${peer}: `);
+  } finally {
+    await member.close();
+  }
+});
+
 test('a command for a server that is down says how to start it', async () => {
   const port = await freeStablePort();
   const { code, err } = await akamu({ name: 'a', port }, 'node', 'remove', 'x'.repeat(27));

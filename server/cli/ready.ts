@@ -9,7 +9,11 @@ import { withConfig } from './server-command.ts';
 export function showReadiness(values: OptionValues, context: Context): Promise<ExitCode> {
   return withConfig('akamu ready', values, context, async (config) => {
     const { status, text } = await callAdmin(config, 'GET', '/readyz');
-    const said = printable(text.trim().replaceAll('\n', ': '));
+    const said = text
+      .trim()
+      .split('\n')
+      .map((line) => printable(line))
+      .join('\n  ');
     if (status !== 200) throw new AdminFailure(said);
     context.print(`${said}\n`);
   });

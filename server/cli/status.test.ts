@@ -95,6 +95,10 @@ test('an overdue sync or a skewed clock is not healthy, as in the console', () =
   const text = statusText({ ...rest, cas: [], certificates: null, cluster: all[1]! }, 0);
   assert.match(text, /^cluster +unconfirmed, 1 of 2 nodes reachable\nunconfirmed +http:\/\/b /m);
   assert.match(text, '[gossip] peers');
+  const oneWay = { ...peer, digest: 'equal', clockSkewSecs: 0, blocked: 'incoming' } as const;
+  const cluster = clusterHealthOf({ ...self, members: [oneWay] });
+  const degraded = statusText({ ...rest, cas: [], certificates: null, cluster }, 0);
+  assert.match(degraded, /^one-way link +http:\/\/b cannot call this node/m);
   assert.not.match(text, /.{81}/);
 });
 

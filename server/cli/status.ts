@@ -8,6 +8,7 @@ import {
   healthOf,
   UNCONFIRMED_FIX,
 } from '../console/cluster-health.ts';
+import { oneWayText } from '../peer/one-way-links.ts';
 import type { CaDetails } from '../records/authorities.ts';
 import type { Statistics } from '../records/statistics.ts';
 import { AdminFailure, type AskedServer, askAdmin, callAdmin } from './admin-client.ts';
@@ -52,6 +53,8 @@ interface ClusterHealth {
   readonly unreachable: readonly string[];
   /** URLs of nodes that may be down, because this node has not checked them lately. */
   readonly unconfirmed: readonly string[];
+  /** A description of each link that works in only one direction. */
+  readonly oneWayLinks: readonly string[];
   readonly verdict: Health['verdict'];
 }
 
@@ -61,6 +64,7 @@ const SINGLE_NODE: ClusterHealth = {
   nodes: 1,
   unreachable: [],
   unconfirmed: [],
+  oneWayLinks: [],
   verdict: 'healthy',
 };
 
@@ -131,6 +135,9 @@ export function clusterHealthOf(status: ClusterStatus): ClusterHealth {
     nodes: nodes.length,
     unreachable: [...down, ...status.strangers],
     unconfirmed,
+    oneWayLinks: status.members.flatMap(({ url, blocked }) => {
+      return blocked ? [oneWayText(url, blocked, status.reasons?.[url])] : [];
+    }),
     verdict,
   };
 }
@@ -147,6 +154,7 @@ export function statusText(status: ServerStatus, nowMs: number): string {
     ['today (UTC)', counts && `${counts.issuedToday} issued, ${counts.failedToday} failed`],
     ['cluster', cluster && clusterText(cluster)],
     ...(cluster?.unreachable ?? []).map((url) => ['unreachable', url] as const),
+    ...(cluster?.oneWayLinks ?? []).map((text) => ['one-way link', text] as const),
     ...(cluster?.unconfirmed ?? []).map((url) => {
       return ['unconfirmed', `${url} (not checked lately; may be down)`] as const;
     }),

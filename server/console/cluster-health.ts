@@ -5,6 +5,7 @@
 
 import type { Blocked } from '../../core/gossip/peers.ts';
 import type { Drift } from '../../core/gossip/settings-drift.ts';
+import { oneWayText } from '../peer/one-way-links.ts';
 import { counted, type Tone } from './format.ts';
 
 /** What `GET /admin/gossip/status` answers, as far as it is shown. */
@@ -83,13 +84,6 @@ export function healthOf(status: ClusterStatus): Health {
     unconfirmed,
     problems: [...faults, ...doubts],
   };
-}
-
-/** Names the direction that fails. `reason`: the error of our last call. */
-export function oneWayText(url: string, blocked: Blocked, reason: string | undefined): string {
-  if (blocked === 'incoming') return `${url} cannot call this node, but this node can call it`;
-  const why = reason === undefined ? '' : ` (${reason})`;
-  return `this node cannot call ${url}${why}, but it can call this node`;
 }
 
 function stateOf(member: MemberStatus, hasDrift: boolean): NodeState {

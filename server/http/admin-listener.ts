@@ -43,7 +43,7 @@ const NAMES = Object.keys(GOSSIP_PATHS) as GossipPathName[];
 
 export function gossipListener(views: AdminViews, log: Log, metrics: Metrics): GossipListener {
   const notices = new Notices(log);
-  const endpoints = new Endpoints(views.gossip, notices, metrics, new Intake());
+  const endpoints = new Endpoints(views.gossip, views.server.fault, notices, metrics, new Intake());
   const { report } = views.server.audit;
   const authentication = new Authentication({ ...views, view: views.operator, report });
   const { refusals } = views;

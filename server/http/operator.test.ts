@@ -142,7 +142,7 @@ test('a node that has stopped says so, and its server reads its configuration al
   const port = node.port;
   await node.engine.close();
   const reply = await post('/admin/revoke', '{"serial":"ab"}');
-  assert.equal([reply.status, reply.body['error']], [503, 'this node is not running']);
+  assert.equal([reply.status, reply.body['error']], [503, 'this node is not ready: stopping']);
   const host = { ...JSON_TYPE, ...node.asHost('POST', '/admin/reload') };
   assert.is((await post('/admin/reload', undefined, host)).status, 200);
   await node.close();

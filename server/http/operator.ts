@@ -5,7 +5,7 @@
 import type { IncomingMessage } from 'node:http';
 import { statusOf } from '../../core/contract/admin-response.ts';
 import { assert } from '../../core/lib/assert.ts';
-import { type Refusal, type Result, refusal } from '../../core/runtime/result.ts';
+import { notReady, type Refusal, type Result, refusal } from '../../core/runtime/result.ts';
 import type { Answer } from '../admin/answer.ts';
 import {
   type Asked,
@@ -26,7 +26,6 @@ import type { Refusals } from './refusals.ts';
 import { withCookie } from './session-cookie.ts';
 
 const MAX_BYTES = 64 * 1024;
-const STOPPED = refusal('unavailable', 'this node is not running', "check the node's log");
 const FORGED = refusal(
   'cross_site_request',
   'cross-site requests are not allowed',
@@ -88,7 +87,7 @@ export class OperatorRoutes {
     const { maxBytes = MAX_BYTES } = found.route;
     const answer = await this.#intake.take(message, maxBytes, async (bytes) => {
       const identified = await this.#identify(found, message, bytes);
-      if (identified === undefined) return STOPPED;
+      if (identified === undefined) return this.#notReady();
       if ('refused' in identified) return identified.refused;
       const { who, cookie } = identified;
       if (searchOf(message) === TRIAL) return ALLOWED;
@@ -114,7 +113,7 @@ export class OperatorRoutes {
     const refused = refuseWay(message);
     if (refused !== undefined) return { refused };
     const identified = await this.#authentication.identify(message, NOTHING);
-    if (identified === undefined) return { refused: STOPPED };
+    if (identified === undefined) return { refused: this.#notReady() };
     if ('refused' in identified) return identified;
     const { who } = identified;
     const answer = async (target: string): Promise<Result> => {
@@ -127,6 +126,11 @@ export class OperatorRoutes {
       return result;
     };
     return { ...identified, results: await Promise.all(targetsFor(who).map(answer)) };
+  }
+
+  /** The response when the node cannot run a request. It may have recovered since. */
+  #notReady(): Refusal {
+    return notReady(this.#server.fault() ?? 'recovering');
   }
 
   /** Authenticates and authorizes the caller. */
@@ -169,9 +173,11 @@ export class OperatorRoutes {
     search: string = searchOf(message),
   ): Promise<Answer> {
     try {
-      return (await found.route.run(this.#ask(found, who, message, bytes, search))) ?? STOPPED;
+      return (
+        (await found.route.run(this.#ask(found, who, message, bytes, search))) ?? this.#notReady()
+      );
     } catch (error) {
-      if (error instanceof Stopped) return STOPPED;
+      if (error instanceof Stopped) return this.#notReady();
       if (error instanceof Beyond) return this.#noted(error.answer, who, found, message);
       if (!(error instanceof Mistake)) throw error;
       return refusal('invalid_request', error.message, error.fix);

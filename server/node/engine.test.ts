@@ -6,6 +6,7 @@ import { LIMITS } from '../../core/lib/limits.ts';
 import type { Driver } from '../../io/driver/driver.ts';
 import type { Store } from '../../io/store/store.ts';
 import type { PeerSide } from '../peer/endpoints.ts';
+import { GOSSIP_PATHS } from '../peer/paths.ts';
 import type { Member } from '../testing/member.ts';
 import { withMembers } from '../testing/members.ts';
 import type { OperatorSide } from './engine.ts';
@@ -26,10 +27,10 @@ test('a recovery costs a start, and waits until one has been earned', async () =
     const budget = { creditMs: LIMITS.startIntervalMs - 50, atMs: 2 * Date.now() };
     await saveStartBudget(storeOf(member), budget);
     fail(member);
-    await member.logged(/WARN node: this node has restarted too often; .* secs=1 /);
+    await member.logged(/WARN node: restarted too often; waiting to start .*secs=1 /);
     await member.logged(/INFO node: recovered/);
     fail(member);
-    await member.logged(/WARN node: this node has restarted too often; .* secs=\d{3} /);
+    await member.logged(/WARN node: restarted too often; waiting to start .*secs=\d{3} /);
     assert.is(member.engine.fault, 'restarted too often; waiting to start');
   });
 });
@@ -52,6 +53,13 @@ test('a node whose commit hangs turns away clients and peers, and resumes withou
     await member.audit.settled();
     Object.assign(LIMITS, { storageDeadlineMs });
     assert.equal([engine.fault, engine.gossip()], ['storage is not responding', 'stopped']);
+    for (const path of ['/admin/eab', GOSSIP_PATHS.sync.path]) {
+      const headers = { 'Content-Type': 'application/json' };
+      const response = await fetch(`${member.url}${path}`, { method: 'POST', headers });
+      const text = await response.text();
+      assert.match(text, 'not ready: storage is not responding');
+      assert.not.match(text, engine.reason!);
+    }
     const web = { method: 'GET', target: '/acme/directory', contentType: '', body: '' };
     assert.is(await new Promise((resolve) => engine.answer(web, resolve)), undefined);
     release();
@@ -60,6 +68,16 @@ test('a node whose commit hangs turns away clients and peers, and resumes withou
     const errors = member.lines.filter((line) => line.startsWith('ERROR'));
     assert.is(errors.length, 1);
     assert.match(errors[0]!, 'a database commit has not finished');
+  });
+});
+
+test('the cluster status of a node that is about to stop agrees with /readyz', async () => {
+  await withMembers(async (start) => {
+    const member = await start('a', { gossip: {} });
+    await member.ready();
+    member.engine.announceStop();
+    const response = await fetch(`${member.url}/admin/gossip/status`);
+    assert.match(await response.text(), /"ready": ?false,\s*"reason": ?"stopping"/);
   });
 });
 

@@ -39,6 +39,7 @@ import type { LogCa } from '../issuance-log/log-ca.ts';
 import { withVotes } from '../issuance-log/vote-file.ts';
 import type { PeerView } from '../peer/endpoints.ts';
 import { Handover } from '../peer/handover.ts';
+import { listLinks, OneWayLinks } from '../peer/one-way-links.ts';
 import { Notices, say } from '../peer/peer-log.ts';
 import { SignerUnavailable } from '../x509/signer.ts';
 import { type CaFiles, readCaFiles } from './authorities.ts';
@@ -146,6 +147,7 @@ export class Engine {
   #clockFault: string | undefined;
   #checks: NodeJS.Timeout | undefined;
   readonly #tokens: TokenWatch;
+  readonly #oneWayLinks: OneWayLinks;
   /** The peer URLs, once they have been reconfigured. */
   #peers: readonly string[] | undefined;
 
@@ -154,6 +156,7 @@ export class Engine {
     this.#policy = policy;
     const request = (web: WebRequest): void => void this.answer(web, () => {});
     this.#tokens = new TokenWatch(options.authorities, request, options.log);
+    this.#oneWayLinks = new OneWayLinks(options.log);
   }
 
   /**
@@ -373,9 +376,9 @@ export class Engine {
     this.#reason = `the wait ends at ${new Date(started.atMs).toISOString()}`;
     this.#isStarting ||= beforeWait !== undefined;
     await beforeWait?.();
-    log.warn('node', 'this node has restarted too often; waiting before it starts', {
+    log.warn('node', this.#fault, {
       secs: Math.ceil(waitMs / 1000),
-      fix: 'look for the cause of the restarts earlier in this log',
+      fix: 'look for the cause earlier in this log; to start at once, set [debug] unlimited_starts = true and restart',
     });
     await sleep(waitMs, undefined, { signal: this.#closed.signal });
     return started;
@@ -458,6 +461,9 @@ export class Engine {
     this.#tokens.check();
     const running = this.#usable;
     if (running === undefined) return;
+    const { gossip } = running.node.context;
+    const { monoMs } = hostNow();
+    if (gossip !== undefined) this.#oneWayLinks.check(listLinks(gossip, monoMs), monoMs);
     Promise.all([running.store.check(), running.rekey.follow()]).catch((error: unknown) => {
       const isBusy = error instanceof StoreError && error.fault === 'overloaded';
       if (!isBusy && running === this.#running) running.driver.fail(error);

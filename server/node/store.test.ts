@@ -5,8 +5,9 @@ import { createServer } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freeStablePort } from '../../bench/rig/ports.ts';
+import type { Log } from '../../io/log.ts';
 import { createProcessLog } from '../../io/log.ts';
-import { awaitStore } from './store.ts';
+import { awaitStore, warnIfStartHangs } from './store.ts';
 
 /** A server of PostgreSQL that answers everybody with this error (its protocol, ErrorResponse). */
 function refusing(code: string): ReturnType<typeof createServer> {
@@ -37,6 +38,22 @@ test('a start waits for a database server that comes later, says so once, and te
   assert.match(String(error), /not for you; create it: CREATE DATABASE/);
   assert.is(lines.length, 1, lines.join(''));
   assert.match(lines[0]!, /WARN node: waiting for the database reason=.*ECONNREFUSED/);
+});
+
+test('a startup that hangs is logged, and one that has finished is not', async () => {
+  const lines: string[] = [];
+  await new Promise<void>((resolve) => {
+    const logAs = (name: string): Log => {
+      const warn = (_: string, message: string): void => {
+        lines.push(`${name}: ${message}`);
+        resolve();
+      };
+      return { warn } as unknown as Log;
+    };
+    warnIfStartHangs(logAs('finished'), 1)();
+    warnIfStartHangs(logAs('hung'), 1);
+  });
+  assert.equal(lines, ['hung: storage is not responding; waiting to start']);
 });
 
 test.run();

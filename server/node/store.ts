@@ -3,6 +3,7 @@
 
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { LIMITS } from '../../core/lib/limits.ts';
 import { databaseTarget, parseDatabaseUrl } from '../../io/config/setting/address.ts';
 import type { DatabaseConfig } from '../../io/config/setting/config.ts';
 import { labelOf } from '../../io/config/setting/database-url.ts';
@@ -54,6 +55,15 @@ export async function awaitStore(config: DatabaseConfig, log: Log): Promise<Stor
       await sleep(RETRY_MS);
     }
   }
+}
+
+/** Logs a startup that hangs before the storage watchdog runs. Call the result to cancel. */
+export function warnIfStartHangs(log: Log, afterMs: number = LIMITS.storageDeadlineMs): () => void {
+  const fix = 'check the disk, the database server and any PKCS#11 token';
+  const timer = setTimeout(() => {
+    log.warn('node', 'storage is not responding; waiting to start', { fix });
+  }, afterMs);
+  return () => clearTimeout(timer);
 }
 
 /** npm drops an optional dependency silently, so the line also says why a driver was skipped. */

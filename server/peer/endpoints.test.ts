@@ -78,7 +78,13 @@ async function withNode(
     now: Date.now,
     write() {},
   });
-  const endpoints = new Endpoints(() => side, new Notices(log), createMetrics(), new Intake());
+  const endpoints = new Endpoints(
+    () => side,
+    () => undefined,
+    new Notices(log),
+    createMetrics(),
+    new Intake(),
+  );
   const server = createServer(async (message, reply) => {
     const response = await endpoints.answer('fast', message);
     if (response !== undefined) send(message, reply, response);

@@ -42,12 +42,11 @@ export interface PeerSide {
   readonly settings: () => SharedSettings;
 }
 
-/** `alone`: single-node mode (no [gossip] section). `stopped`: the node is not running. */
+/** `alone`: single-node mode (no [gossip] section). `stopped`: the node is out of service. */
 export type PeerView = PeerSide | 'alone' | 'stopped';
 
 export const ALONE: string =
   'this node is in single-node mode: it was started without a [gossip] section';
-const STOPPED = 'this node is not running; see its log';
 
 /** Who calls, as its request says; only hints. */
 interface Caller {
@@ -163,12 +162,21 @@ export interface MuxEndpoint {
 
 export class Endpoints {
   readonly #side: () => PeerView;
+  readonly #fault: () => string | undefined;
   readonly #notices: Notices;
   readonly #metrics: Metrics;
   readonly #intake: Intake;
 
-  constructor(side: () => PeerView, notices: Notices, metrics: Metrics, intake: Intake) {
+  /** `fault`: why the node is not ready. Callers see it before they have authenticated. */
+  constructor(
+    side: () => PeerView,
+    fault: () => string | undefined,
+    notices: Notices,
+    metrics: Metrics,
+    intake: Intake,
+  ) {
     this.#side = side;
+    this.#fault = fault;
     this.#notices = notices;
     this.#metrics = metrics;
     this.#intake = intake;
@@ -177,7 +185,7 @@ export class Endpoints {
   /** Handles a request on a gossip path. Returns undefined if the caller has disconnected. */
   async answer(name: GossipPathName, message: IncomingMessage): Promise<WebResponse | undefined> {
     const side = this.#side();
-    if (typeof side === 'string') return response(name, unable(side), []);
+    if (typeof side === 'string') return response(name, unable(side, this.#fault()), []);
     const who = names(side.channel);
     const { type, maxBytes } = GOSSIP_PATHS[name];
     const given = (message.headers['content-type'] ?? '').split(';', 1)[0]!.trim().toLowerCase();
@@ -271,9 +279,9 @@ export class Endpoints {
 const BUSY: Told = { status: 503, body: 'too many requests in progress', isPassing: true };
 
 /** The response of a node that cannot serve peers. */
-function unable(view: 'alone' | 'stopped'): Told {
+function unable(view: 'alone' | 'stopped', fault = 'stopping'): Told {
   if (view === 'alone') return { status: 404, body: ALONE };
-  return { status: 503, body: STOPPED, isPassing: true };
+  return { status: 503, body: `not ready: ${fault}`, isPassing: true };
 }
 
 /** Headers with our node id and boot id, so that a caller can detect a restart or replacement. */

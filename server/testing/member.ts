@@ -212,6 +212,7 @@ export class Member {
       server: {
         ...{ reload, audit, config: () => config, reader, statistics, cosigners: () => [] },
         ...{ authorities, version: '1.2.3', channels: () => [], secret: () => secret.current },
+        fault: () => engine.fault,
         readMailAnswer: async () => ({ ok: false, reason: 'this node reads no mails' }) as const,
       },
       pages: openConsole(() => ({ caName: 'Test CA' })),
