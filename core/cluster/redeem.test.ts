@@ -68,6 +68,20 @@ function parked(cluster: Cluster): {
   return { id, b, reply };
 }
 
+test("the response to a redemption does not hide that its sender's own calls fail", () => {
+  const cluster = started(['a', 'b']);
+  const b = cluster.rig('b');
+  const submit = b.submit.bind(b);
+  b.submit = (input) =>
+    submit(input.kind === 'sync-request' ? { ...input, isReversed: true } : input);
+  const { client, nonce } = traveller(cluster);
+  cluster.run(2);
+  const blocked = () => b.node.context.gossip!.peers.blocked('a', b.now.monoMs);
+  assert.is(blocked(), 'incoming');
+  assert.is(client.post('/acme/new-order', ORDER, { nonce }).status, 201);
+  assert.is(blocked(), 'incoming');
+});
+
 test('a nonce of a node that nobody knows is refused, with a fresh one', () => {
   const { client, nonce } = traveller(started());
   client.rig = started(['x', 'y']).rig('x');

@@ -142,6 +142,8 @@ export interface Synced {
   readonly isResponse: boolean;
   /** The side that responds made the call (core/host/reverse-sync.ts). */
   readonly isReversed: boolean;
+  /** It came with the response to another call of ours, so the peer made no call. */
+  readonly isPiggybackResponse: boolean;
   readonly result: SyncResult;
 }
 

@@ -312,7 +312,8 @@ export class Gossip {
     const result = isRemoved ? REJECTED : this.#receive(store, input, out);
     if (result.followUp === 'reject') out.log('warn', 'rejected invalid data from peer', { peer });
     const isReversed = 'isReversed' in input && input.isReversed === true;
-    out.afterCommit({ kind: 'synced', peer, isResponse, isReversed, result });
+    const isPiggybackResponse = input.kind === 'piggyback-response';
+    out.afterCommit({ kind: 'synced', peer, isResponse, isReversed, isPiggybackResponse, result });
   }
 
   #receive(store: Store, input: Extract<Message, { from: string }>, out: Effects): SyncResult {

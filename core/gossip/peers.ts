@@ -115,7 +115,8 @@ export class Peers {
   }
 
   /** Takes in the result of a request or a response, and syncs again if the peer has more. */
-  synced({ peer, isResponse, isReversed, result }: Synced, monoMs: number, out: Effects): void {
+  synced(synced: Synced, monoMs: number, out: Effects): void {
+    const { peer, isResponse, isReversed, isPiggybackResponse, result } = synced;
     const { followUp, seen, agrees, origin, protocol } = result;
     if (this.#membership.announcements.isDowngrade(peer, protocol))
       out.push({ kind: 'queue', input: { kind: 'retract', peer, protocol } });
@@ -142,7 +143,8 @@ export class Peers {
         agrees: agrees ?? before.agrees,
         origin: origin ?? before.origin,
         isOutgoingReversed: isResponse ? isReversed : before.isOutgoingReversed,
-        isIncomingReversed: isResponse ? before.isIncomingReversed : isReversed,
+        isIncomingReversed:
+          isResponse || isPiggybackResponse ? before.isIncomingReversed : isReversed,
       });
     }
     // Even a passive node does this, so that it gets what does not fit into one push, and finds out
