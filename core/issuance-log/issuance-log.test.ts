@@ -2,7 +2,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Transaction } from '../contract/akamu.ts';
 import { LIMITS } from '../contract/limits.ts';
-import { toBase64 } from '../lib/bytes.ts';
+import { toBase64, toUtf8 } from '../lib/bytes.ts';
 import { issue } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { PRIMITIVES, Rig } from '../testing/rig.ts';
@@ -46,6 +46,20 @@ function clusterOf(names: readonly string[]): Cluster {
   const cluster = new Cluster(names, { policy });
   cluster.run(6);
   return cluster;
+}
+
+function storeOwnCertificate(rig: Rig, number: number): void {
+  const serial = number.toString(16).padStart(4, '0');
+  const issued = { serial, notBeforeMs: 0, notAfterMs: 1, spkiHash: 'x' };
+  // The log reads this JSON as DER, whose lengths need the padding.
+  const certificate = { ...issued, der: toBase64(toUtf8(JSON.stringify(issued).padEnd(128))) };
+  rig.administer({
+    kind: 'own-certificate',
+    ca: 'default',
+    order: 'o',
+    identifiers: [],
+    certificate,
+  });
 }
 
 function requireSame(rigs: readonly Rig[]): void {
@@ -336,12 +350,7 @@ test('when memory gets short of room the log grows before its time', () => {
   const rig = new Rig({ node: 'a', policy: { log } });
   issue(rig, 'a.test');
   rig.advance(1000);
-  const issued = { notBeforeMs: 0, notAfterMs: 1, spkiHash: 'x', der: 'MAIwAA==' };
-  const own = { kind: 'own-certificate', ca: 'default', order: 'o', identifiers: [] } as const;
-  for (let number = 1; number <= LIMITS.logBacklog; number++) {
-    const serial = number.toString(16).padStart(4, '0');
-    rig.administer({ ...own, certificate: { serial, ...issued } });
-  }
+  for (let number = 1; number <= LIMITS.logBacklog; number++) storeOwnCertificate(rig, number);
   for (let seconds = 0; seconds < 20; seconds++) rig.advance(1000);
   const [, size] = noteOf(rig).split(' ');
   assert.ok(Number(size) > LIMITS.logBacklog - 256, size);
@@ -370,13 +379,8 @@ test('a log with another key begins anew beside the old one', () => {
 
 test('what changes and is in the log already keeps nothing else out of it', () => {
   const rig = new Rig({ node: 'a', policy });
-  const issued = { notBeforeMs: 0, notAfterMs: 1, spkiHash: 'x', der: 'MAIwAA==' };
-  const own = { kind: 'own-certificate', ca: 'default', order: 'o', identifiers: [] } as const;
   const write = (count: number): void => {
-    for (let number = 1; number <= count; number++) {
-      const serial = number.toString(16).padStart(4, '0');
-      rig.administer({ ...own, certificate: { serial, ...issued } });
-    }
+    for (let number = 1; number <= count; number++) storeOwnCertificate(rig, number);
     for (let seconds = 0; seconds < 5; seconds++) rig.advance(1000);
   };
   write(300);

@@ -155,13 +155,9 @@ test('while there is nothing to do nobody asks who does it', async () => {
   assert.is(asked, 0);
 });
 
-test('a member is down since its last exchange, or else since this node started', async () => {
-  const member = (
-    node: string,
-    reachable: boolean | null,
-    lastExchangeMs: number | null,
-  ): object => {
-    return { node, url: `http://${node}`, reachable, lastExchangeMs };
+test('a member is down since it last answered a call, or else since this node started', async () => {
+  const member = (node: string, reachable: boolean | null, lastCallMs: number | null): object => {
+    return { node, url: `http://${node}`, reachable, lastCallMs };
   };
   const members = [
     member('own', null, null),

@@ -30,13 +30,7 @@ export const GUARDS: readonly Mutant[] = [
     seeds: 10,
     options: ALONE,
     build: AS_IT_IS,
-    patches: [
-      reading('certificate', ({ replaced, replacing, ...fields }) => ({
-        ...fields,
-        ...(replaced !== undefined && { replaced: blank(replaced) }),
-        ...(replacing !== undefined && { replacing: blank(replacing) }),
-      })),
-    ],
+    patches: [reading('certificate', ({ replaced: _, replacing: __, ...fields }) => fields)],
   },
   {
     name: 'an external account key is good twice',

@@ -51,6 +51,14 @@ export const planAbsences: Planner = (draws, options) => {
     if (draw.chance(300_000))
       return { kind: 'crash', atUs, node, boundary: 0, unsynced: false, downUs: forUs };
     const others = Array.from({ length: nodes }, (_, index) => index).filter((n) => n !== node);
-    return { kind: 'partition', atUs, forUs, from: [node], to: others, bothWays: true };
+    return {
+      kind: 'partition',
+      atUs,
+      forUs,
+      from: [node],
+      to: others,
+      bothWays: true,
+      firewall: 'none',
+    };
   });
 };

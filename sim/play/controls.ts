@@ -125,7 +125,7 @@ function spareOf({ run }: Playground): Machine | undefined {
 /** Spare machines are on the other side, so that adding one does not bridge the partition. */
 function cutOff(play: Playground, from: readonly number[]): void {
   const to = play.run.world.nodes.map(({ index }) => index).filter((one) => !from.includes(one));
-  play.act({ kind: 'partition', from, to, bothWays: true, forUs: OPEN_ENDED_US });
+  play.act({ kind: 'partition', from, to, bothWays: true, firewall: 'none', forUs: OPEN_ENDED_US });
 }
 
 function jump(play: Playground, { index: node }: Machine, wallByUs: number): void {

@@ -154,7 +154,7 @@ function simplerOnes(decision: Decision): readonly Decision[] {
         return [{ ...decision, with: { ...decision.with, [name]: plainer } }];
       });
     case 'partition':
-      return decision.bothWays ? [] : [{ ...decision, bothWays: true }];
+      return decision.bothWays ? [] : [{ ...decision, bothWays: true, firewall: 'none' }];
     case 'pause':
       return decision.suspend ? [{ ...decision, suspend: false }] : [];
     case 'message':
