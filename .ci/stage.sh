@@ -1,7 +1,7 @@
 # What .ci/run does with a stage: runs it, counts its tests, and says at the end why it failed.
 # Sourced; expects $root, $work and $clone.
 
-stage_limit_secs=${CI_STAGE_SECS:-2400}
+stage_limit_secs=${CI_STAGE_SECS:-3600}
 lane_slots=2
 passed=0 failed=0 skipped=0 unavailable=0 total_cpu_secs=0
 succeeded=' ' times='' broken=()

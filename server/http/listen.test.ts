@@ -110,7 +110,7 @@ test('a client that goes on asking while the server drains is told to close', as
   assert.ok(performance.now() - startedMs < GRACE_MS / 2, 'it did not wait for the grace to end');
 });
 
-test('only a response under way extends the grace period, not a silent connection', async () => {
+test('only an open request extends the grace period, not a silent connection', async () => {
   const server = createServer((_, reply) => {
     setTimeout(() => reply.end('done'), 200);
   });

@@ -53,7 +53,7 @@ export async function listen(
 
 /**
  * Stops accepting connections, lets in-flight requests finish, and closes the rest after `graceMs`.
- * While a response is under way, it waits up to `responseMs` longer. Keep-alive connections are
+ * While a request is open, it waits up to `responseMs` longer. Keep-alive connections are
  * closed after their next response.
  */
 export function drain(server: Server, graceMs: number, responseMs = 0): Promise<void> {

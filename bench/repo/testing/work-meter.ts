@@ -1,5 +1,5 @@
 // Counts work without a clock: the blocks of code that V8 executes, plus the elements that built-in
-// functions handle. It changes the built-ins for good, so use it in a process of its own.
+// functions handle. It changes the built-ins permanently, so use it in a process of its own.
 // V8 counts blocks only in modules that are loaded after `startMeter`.
 // Never here: backtracking within one match; see backtracking.ts.
 
