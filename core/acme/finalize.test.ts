@@ -228,10 +228,11 @@ test('RFC 8555 §7.1.3: when issuance fails the order is invalid and says why', 
     made.rig.issuer = () => ({ ok: false, problem, detail: 'lint: no' });
     const status = problem === 'badCSR' ? 400 : 500;
     refused(made.finalize(CSR), problem, /lint: no/, status);
-    made.rig.advance(1);
+    // The retry may reach a node whose clock is behind.
+    made.rig.now = { ...made.rig.now, wallMs: made.rig.now.wallMs - 60_000 };
     const again = made.finalize(CSR);
     const order = orderOf(made);
-    // Who repeats what was answered with 500 would never end.
+    // A client would retry a 500 forever.
     if (problem === 'badCSR') refused(again, problem, /lint: no/, status);
     else assert.equal([again.status, again.body], [200, order]);
     assert.is(order['status'], 'invalid');

@@ -26,7 +26,9 @@ import {
   orderStatus,
   registerMember,
 } from '../object/records.ts';
+import { slot } from '../runtime/context.ts';
 import { claimed, holdsLease, isLeasedElsewhere, release } from '../runtime/leases.ts';
+import type { Memory } from '../runtime/transaction.ts';
 import { answer, type Outcome, waitFor } from '../web/answer.ts';
 import { derMember, stringMember } from '../web/member.ts';
 import { errorObject, problem } from '../web/problem.ts';
@@ -43,6 +45,8 @@ import { requireLasting } from './persistent-record.ts';
 import type { Call } from './request.ts';
 import { noteSignerWorks } from './signer-outage.ts';
 
+const attemptOf = slot((_: Memory) => ({ hasStartedIssuance: false }));
+
 /** POST order/{id}/finalize. */
 export function finalizeOrder({ tx, policy, signed, ids }: Call): Outcome {
   const account = signed!.account!;
@@ -54,6 +58,7 @@ export function finalizeOrder({ tx, policy, signed, ids }: Call): Outcome {
     openedCa(policy, caOf(orderSpec(order)));
     requireLasting(order, authorizationsOf(tx, orderSpec(order).authorizations));
     decide(tx, policy, order, checkCsr(tx, account, order, csr));
+    attemptOf(tx.memory).hasStartedIssuance = true;
     return waitFor('order', order.id, LIMITS.finalizeWaitMs);
   }
   if (registerMember(order, 'csr', 'csr') !== csr) throw notReady(status);
@@ -68,8 +73,8 @@ export function finalizeOrder({ tx, policy, signed, ids }: Call): Outcome {
     const { type, detail } = valueOf(error) as { type: string; detail: string };
     const why = issueProblemOf(type);
     // Clients retry a 500, but this failure is final, so a retry gets the invalid order instead.
-    const isDecided = Number(registerMember(order, 'csr', 'atMs')) < tx.startedMs;
-    if (why !== 'serverInternal' || !isDecided) throw problem(why, detail);
+    if (why !== 'serverInternal' || attemptOf(tx.memory).hasStartedIssuance)
+      throw problem(why, detail);
   }
   return answer(200, orderAnswer(tx, policy, order));
 }

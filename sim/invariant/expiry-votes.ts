@@ -47,7 +47,7 @@ function note(streaks: Map<string, Streak>, step: Observed<'step'>, world: World
     if (effect.kind !== 'members') continue;
     // A node that has itself been removed has no members left.
     if (effect.members.length === 0) streaks.clear();
-    for (const id of effect.removed) streaks.delete(id);
+    for (const id of [...effect.removed, ...effect.farewells]) streaks.delete(id);
   }
 }
 
