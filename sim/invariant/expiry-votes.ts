@@ -79,9 +79,10 @@ function judge(
   return undefined;
 }
 
-/** Undefined for a live deletable record, which a key scan may remove at any time. */
+/** Undefined for a malformed or a live deletable record, which may be removed at any time. */
 function dueMsOf(record: Record, world: WorldView): number | undefined {
   const { schema, options } = world;
+  if (schema.malformed(record.kind, record.id, record.fields) !== undefined) return undefined;
   if (schema.isTombstone(record)) return deletedMs(record) + options.tombstoneTtlSecs * 1000;
   return schema.isDeletable(record.kind) ? undefined : sweepDueMs(record, world);
 }
