@@ -198,7 +198,9 @@ export class Leases {
     if (before !== undefined && isSame(before.lease, lease)) return;
     this.#drop(text);
     // An unwatched lease never expires, so its holder would neither renew it nor stop working.
-    if (this.size >= LIMITS.watchedLeases && !this.#isOwn(lease)) {
+    // No sweep finds a lease record again, and the work that fills the list may be waiting for it.
+    const isEssential = this.#isOwn(lease) || record.kind === LEASE.name;
+    if (this.size >= LIMITS.watchedLeases && !isEssential) {
       this.#hasOverflowed = true;
       return;
     }

@@ -120,7 +120,7 @@ export const LIMITS = {
   /** With more entries on top, the overlay is flattened into a new base. */
   overlayEntries: 64,
 
-  /** Leases watched at once. Beyond that, only our own are added; a sweep finds the others. */
+  /** Leases watched at once. Beyond that, other nodes' leases on work are left to a sweep. */
   watchedLeases: 16_384,
   /** Lease takeovers in one tick. */
   takeoversPerTick: 256,

@@ -54,7 +54,9 @@ export function subscription(
   if (storedStatus(order, 'status') !== 'valid') return ['403 orderNotReady'];
   if (isGone) return ['403 autoRenewalCanceled'];
   // Renewal may have failed because of CAA, a compromised key or a name that is now forbidden.
+  // A node that lacks the order's profile may also have taken the renewal over.
   return [
+    ...(made.profile === undefined ? [] : (['400 invalidProfile'] as const)),
     '200',
     '403 caa',
     '400 dns',
