@@ -31,7 +31,7 @@ export const AUTHORITY_ROUTES: readonly Route[] = [
       const ca = visibleTo(who, server).find(({ id }) => id === params.ca);
       return ca
         ? done(ca)
-        : refusal('not_found', `CA not found: ${params.ca}`, 'list the CAs with: akamu status');
+        : refusal('not_found', 'CA not found', 'list the CAs with: akamu status');
     },
   }),
 ];
