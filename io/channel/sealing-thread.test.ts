@@ -1,7 +1,8 @@
+import { once } from 'node:events';
+import { Worker } from 'node:worker_threads';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { makeNodeKeys } from '../identity/node-keys.ts';
-import { cpuMsOf } from '../testing/cpu-time.ts';
 import { MAX_WAITING, SealingThread } from './sealing-thread.ts';
 
 const LIMITS = { skewToleranceMs: 1, maxAgeMs: 1, sealedBytes: 9_999, inflatedBytes: 9_999 };
@@ -28,20 +29,29 @@ test('a thread that is closed has not died', async () => {
   assert.equal(deaths, []);
 });
 
-test('a thread that is closed in the middle of its work ends without harm, and soon', async () => {
+test('a thread that is closed while it works fails the tasks that are still queued', async () => {
   const text = JSON.stringify(Array.from({ length: 20_000 }, (_, at) => `${at} of many`));
   for (let i = 0; i < 4; i++) {
     const thread = new SealingThread({ keys: KEYS, boot: 'A'.repeat(22), limits: LIMITS });
     assert.is(await outcomeOf(thread.run(['pack', text])), 'done');
-    const queue = (count: number): Promise<string>[] => {
-      return Array.from({ length: count }, () => outcomeOf(thread.run(['pack', text])));
-    };
-    const tenMs = await cpuMsOf(() => Promise.all(queue(10)));
-    const outcomes = queue(200);
-    const closingMs = await cpuMsOf(() => thread.close());
-    assert.ok(closingMs < 8 * tenMs, `what has not begun is left: ${closingMs}, ${tenMs} ms`);
+    const outcomes = Array.from({ length: 200 }, () => outcomeOf(thread.run(['pack', text])));
+    await thread.close();
     assert.match((await Promise.all(outcomes)).at(-1)!, /it was closed/);
   }
+});
+
+test('once the thread is marked as closed, the worker exits without running its queue', async () => {
+  const closed = new Int32Array(new SharedArrayBuffer(4)).fill(1);
+  const workerData = { keys: KEYS, boot: 'A'.repeat(22), limits: LIMITS, closed };
+  const worker = new Worker(new URL('./sealing-worker.js', import.meta.url), { workerData });
+  const results: unknown[] = [];
+  worker.on('message', (result) => {
+    results.push(result);
+    void worker.terminate();
+  });
+  worker.postMessage(['pack', '1']);
+  await once(worker, 'exit');
+  assert.equal(results, []);
 });
 
 test('no more than so many wait for the thread; the rest is refused', async () => {
